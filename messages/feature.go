@@ -34,7 +34,7 @@ package messages
 //	   the last of those who may do everything stays on a closed network
 //	   touched: a change of plugs tells partitions of the sockets that it touches, and not of all
 //	   members: a workflow that was cancelled as a member of a list is told with its path and call
-const FeatureLevel = 5
+const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
 const LevelAccess = 2
