@@ -6148,6 +6148,7 @@ type Parameter struct {
 	Kind          ArgumentKind           `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
 	HasDefault    bool                   `protobuf:"varint,3,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
 	DefaultText   string                 `protobuf:"bytes,4,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"`
+	Type          string                 `protobuf:"bytes,5,opt,name=type,proto3" json:"type,omitempty"` // as in Argument
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6206,6 +6207,13 @@ func (x *Parameter) GetHasDefault() bool {
 func (x *Parameter) GetDefaultText() string {
 	if x != nil {
 		return x.DefaultText
+	}
+	return ""
+}
+
+func (x *Parameter) GetType() string {
+	if x != nil {
+		return x.Type
 	}
 	return ""
 }
@@ -8632,13 +8640,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"parameters\x18\x04 \x03(\v2\x12.flow.v1.ParameterR\n" +
 	"parameters\x12\x12\n" +
 	"\x04code\x18\x14 \x01(\tR\x04code\x12\x14\n" +
-	"\x05mixin\x18\x15 \x01(\bR\x05mixin\"\x8e\x01\n" +
+	"\x05mixin\x18\x15 \x01(\bR\x05mixin\"\xa2\x01\n" +
 	"\tParameter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.ArgumentKindR\x04kind\x12\x1f\n" +
 	"\vhas_default\x18\x03 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
-	"\fdefault_text\x18\x04 \x01(\tR\vdefaultText\"\xf4\x01\n" +
+	"\fdefault_text\x18\x04 \x01(\tR\vdefaultText\x12\x12\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xf4\x01\n" +
 	"\x06Update\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +

@@ -34,6 +34,7 @@ package messages
 //	   the last of those who may do everything stays on a closed network
 //	   touched: a change of plugs tells partitions of the sockets that it touches, and not of all
 //	   members: a workflow that was cancelled as a member of a list is told with its path and call
+//	6  types: arguments keep the types that their functions declare
 const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -121,3 +122,6 @@ const LevelLastAdmin = 5
 // LevelMembers is the level from which on a workflow hears which member of a list was cancelled, also of one that is a
 // workflow itself.
 const LevelMembers = 5
+
+// LevelTypes is the level from which on arguments keep the types that their functions declare.
+const LevelTypes = 6

@@ -1874,6 +1874,7 @@ type Argument struct {
 	Kind          ArgumentKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
 	HasDefault    bool                   `protobuf:"varint,4,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
 	DefaultText   string                 `protobuf:"bytes,5,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"` // as written in the code
+	Type          string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`                                  // JSON types that the code declares, like integer, or string[] null; empty: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1939,6 +1940,13 @@ func (x *Argument) GetHasDefault() bool {
 func (x *Argument) GetDefaultText() string {
 	if x != nil {
 		return x.DefaultText
+	}
+	return ""
+}
+
+func (x *Argument) GetType() string {
+	if x != nil {
+		return x.Type
 	}
 	return ""
 }
@@ -3653,14 +3661,15 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x05mixin\x18\x05 \x01(\bR\x05mixin\x12\x16\n" +
 	"\x06source\x18\x06 \x01(\tR\x06source\x12\x12\n" +
 	"\x04code\x18\a \x01(\tR\x04code\x12\x10\n" +
-	"\x03doc\x18\b \x01(\tR\x03doc\"\xa9\x01\n" +
+	"\x03doc\x18\b \x01(\tR\x03doc\"\xbd\x01\n" +
 	"\bArgument\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\tR\x04task\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x05R\bposition\x12)\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x15.flow.v1.ArgumentKindR\x04kind\x12\x1f\n" +
 	"\vhas_default\x18\x04 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
-	"\fdefault_text\x18\x05 \x01(\tR\vdefaultText\"\xaa\x04\n" +
+	"\fdefault_text\x18\x05 \x01(\tR\vdefaultText\x12\x12\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\"\xaa\x04\n" +
 	"\x04Node\x12\x1a\n" +
 	"\bhostname\x18\x01 \x01(\tR\bhostname\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12\x18\n" +

@@ -94,6 +94,9 @@ func (c *change) setParameters(task *messages.Object, parameters []*messages.Par
 		o.Spec = &messages.Object_Argument{Argument: &messages.Argument{
 			Task: task.Id, Position: int32(i), Kind: p.Kind, HasDefault: p.HasDefault, DefaultText: p.DefaultText,
 		}}
+		if FeatureLevel(c) >= messages.LevelTypes {
+			o.GetArgument().Type = p.Type
+		}
 		c.save(o)
 		c.reply.Objects = append(c.reply.Objects, o)
 	}

@@ -701,6 +701,7 @@ export interface Argument {
   kind?: ArgumentKind;
   hasDefault?: boolean;
   defaultText?: string;
+  type?: string;
 }
 
 export type ArgumentKind = "POSITIONAL_ONLY" | "POSITIONAL_OR_KEYWORD" | "VAR_POSITIONAL" | "KEYWORD_ONLY" | "VAR_KEYWORD";
@@ -956,6 +957,7 @@ export interface Parameter {
   kind?: ArgumentKind;
   hasDefault?: boolean;
   defaultText?: string;
+  type?: string;
 }
 
 export interface ListSchedulesRequest {
