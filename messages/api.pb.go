@@ -3601,14 +3601,17 @@ func (x *GetRequest) GetAfter() *Position {
 }
 
 type ObjectResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Object        *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
-	Position      *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	Pending       bool                   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"` // recorded, but not yet in force everywhere
-	Objects       []*Object              `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`  // others that came with it
-	Held          int64                  `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`       // calls that a socket or queue holds, in Get
-	Related       []*Object              `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`  // e.g. a processor's deployments, in Get
-	Gate          *Gate                  `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`        // of a socket, in Get
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Object   *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	Position *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	Pending  bool                   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"` // recorded, but not yet in force everywhere
+	Objects  []*Object              `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`  // others that came with it
+	Held     int64                  `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`       // calls that a socket or queue holds, in Get
+	Related  []*Object              `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`  // e.g. a processor's deployments, in Get
+	Gate     *Gate                  `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`        // of a socket, in Get
+	// Of a processor, in Get and Watch: why it has no slots (no_cpu, node_gone, node_down, node_drained,
+	// scheduler, labels, memory, apart), or update_failed; empty: none of these.
+	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3690,6 +3693,13 @@ func (x *ObjectResponse) GetGate() *Gate {
 		return x.Gate
 	}
 	return nil
+}
+
+func (x *ObjectResponse) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 type ListRequest struct {
@@ -4912,6 +4922,7 @@ type GroupInfo struct {
 	Running         int64                  `protobuf:"varint,9,opt,name=running,proto3" json:"running,omitempty"`
 	Problem         string                 `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`                                // why the group serves nobody; empty: it serves
 	FeatureLevel    uint32                 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // that it was told
+	Lagging         []string               `protobuf:"bytes,12,rep,name=lagging,proto3" json:"lagging,omitempty"`                                // names of nodes whose replicas do not keep up with the leader
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -5021,6 +5032,13 @@ func (x *GroupInfo) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *GroupInfo) GetLagging() []string {
+	if x != nil {
+		return x.Lagging
+	}
+	return nil
 }
 
 type ExplainRequest struct {
@@ -7109,6 +7127,7 @@ type NodeSlots struct {
 	Slots         []*SlotInfo            `protobuf:"bytes,3,rep,name=slots,proto3" json:"slots,omitempty"`  // those with a worker or a call
 	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`  // why it did not answer; empty: it did
 	Until         int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"` // microseconds since 1970, UTC: on a node that is disabled, when calls that still run go elsewhere; 0: it is not
+	Fsync         int64                  `protobuf:"varint,6,opt,name=fsync,proto3" json:"fsync,omitempty"` // microseconds that its latest writes to a log took, on average; 0: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7178,6 +7197,13 @@ func (x *NodeSlots) GetUntil() int64 {
 	return 0
 }
 
+func (x *NodeSlots) GetFsync() int64 {
+	if x != nil {
+		return x.Fsync
+	}
+	return 0
+}
+
 type SlotInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`                 // name
@@ -7191,8 +7217,9 @@ type SlotInfo struct {
 	Calls         int64                  `protobuf:"varint,9,opt,name=calls,proto3" json:"calls,omitempty"`                        // that the worker has ended
 	CallCpus      int32                  `protobuf:"varint,10,opt,name=call_cpus,json=callCpus,proto3" json:"call_cpus,omitempty"` // thousandths of a CPU that a call takes
 	ProcessorId   string                 `protobuf:"bytes,11,opt,name=processor_id,json=processorId,proto3" json:"processor_id,omitempty"`
-	Call          string                 `protobuf:"bytes,12,opt,name=call,proto3" json:"call,omitempty"`  // that waits there for a CPU
-	Cpus          int32                  `protobuf:"varint,13,opt,name=cpus,proto3" json:"cpus,omitempty"` // thousandths of a CPU that are the slot's now: its call takes them, or it keeps them
+	Call          string                 `protobuf:"bytes,12,opt,name=call,proto3" json:"call,omitempty"`                                   // that waits there for a CPU
+	Cpus          int32                  `protobuf:"varint,13,opt,name=cpus,proto3" json:"cpus,omitempty"`                                  // thousandths of a CPU that are the slot's now: its call takes them, or it keeps them
+	LacksMemory   bool                   `protobuf:"varint,14,opt,name=lacks_memory,json=lacksMemory,proto3" json:"lacks_memory,omitempty"` // it waits, and other workers have the memory that its own may take
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7316,6 +7343,13 @@ func (x *SlotInfo) GetCpus() int32 {
 		return x.Cpus
 	}
 	return 0
+}
+
+func (x *SlotInfo) GetLacksMemory() bool {
+	if x != nil {
+		return x.LacksMemory
+	}
+	return false
 }
 
 type GetHistoryRequest struct {
@@ -8678,7 +8712,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"GetRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
-	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\x8f\x02\n" +
+	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\xa5\x02\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -8686,7 +8720,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aobjects\x18\x04 \x03(\v2\x0f.flow.v1.ObjectR\aobjects\x12\x12\n" +
 	"\x04held\x18\x05 \x01(\x03R\x04held\x12)\n" +
 	"\arelated\x18\x06 \x03(\v2\x0f.flow.v1.ObjectR\arelated\x12!\n" +
-	"\x04gate\x18\a \x01(\v2\r.flow.v1.GateR\x04gate\"\xa4\x01\n" +
+	"\x04gate\x18\a \x01(\v2\r.flow.v1.GateR\x04gate\x12\x14\n" +
+	"\x05cause\x18\x14 \x01(\tR\x05cause\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
@@ -8790,7 +8825,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rfeature_level\x18\f \x01(\rR\ffeatureLevel\x12\x16\n" +
 	"\x06paused\x18\r \x01(\bR\x06paused\x12\x1b\n" +
 	"\tbackup_at\x18\x0e \x01(\x03R\bbackupAt\x12\x1b\n" +
-	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\"\xbb\x02\n" +
+	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\"\xd5\x02\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -8803,7 +8838,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\arunning\x18\t \x01(\x03R\arunning\x12\x18\n" +
 	"\aproblem\x18\n" +
 	" \x01(\tR\aproblem\x12#\n" +
-	"\rfeature_level\x18\v \x01(\rR\ffeatureLevel\" \n" +
+	"\rfeature_level\x18\v \x01(\rR\ffeatureLevel\x12\x18\n" +
+	"\alagging\x18\f \x03(\tR\alagging\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xf0\x02\n" +
 	"\vExplanation\x12\x0e\n" +
@@ -8950,13 +8986,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\"=\n" +
 	"\x11ListSlotsResponse\x12(\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x12.flow.v1.NodeSlotsR\x05nodes\"\x88\x01\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x12.flow.v1.NodeSlotsR\x05nodes\"\x9e\x01\n" +
 	"\tNodeSlots\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12'\n" +
 	"\x05slots\x18\x03 \x03(\v2\x11.flow.v1.SlotInfoR\x05slots\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\x03R\x05until\"\xcc\x02\n" +
+	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x14\n" +
+	"\x05fsync\x18\x06 \x01(\x03R\x05fsync\"\xef\x02\n" +
 	"\bSlotInfo\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x05R\x06number\x12\x14\n" +
@@ -8971,7 +9008,8 @@ const file_messages_api_proto_rawDesc = "" +
 	" \x01(\x05R\bcallCpus\x12!\n" +
 	"\fprocessor_id\x18\v \x01(\tR\vprocessorId\x12\x12\n" +
 	"\x04call\x18\f \x01(\tR\x04call\x12\x12\n" +
-	"\x04cpus\x18\r \x01(\x05R\x04cpus\"A\n" +
+	"\x04cpus\x18\r \x01(\x05R\x04cpus\x12!\n" +
+	"\flacks_memory\x18\x0e \x01(\bR\vlacksMemory\"A\n" +
 	"\x11GetHistoryRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\"b\n" +

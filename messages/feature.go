@@ -35,6 +35,7 @@ package messages
 //	   touched: a change of plugs tells partitions of the sockets that it touches, and not of all
 //	   members: a workflow that was cancelled as a member of a list is told with its path and call
 //	6  types: arguments keep the types that their functions declare
+//	   schedulers: there are several, and slots are placed by scheduler, memory and preferred node
 const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -125,3 +126,6 @@ const LevelMembers = 5
 
 // LevelTypes is the level from which on arguments keep the types that their functions declare.
 const LevelTypes = 6
+
+// LevelSchedulers is the level from which on people add schedulers, and slots are placed by scheduler, memory and preferred node.
+const LevelSchedulers = 6

@@ -816,6 +816,9 @@ type Processor struct {
 	Needs            []string               `protobuf:"bytes,83,rep,name=needs,proto3" json:"needs,omitempty"`                                          // labels that a node has on which it runs: KEY=VALUE
 	SecretsChanged   uint64                 `protobuf:"varint,81,opt,name=secrets_changed,json=secretsChanged,proto3" json:"secrets_changed,omitempty"` // index of the meta log entry that changed one of them last: workers that are older are replaced
 	Apart            bool                   `protobuf:"varint,82,opt,name=apart,proto3" json:"apart,omitempty"`                                         // its functions and builds run only where they are kept from the node's files and keys
+	Scheduler        string                 `protobuf:"bytes,100,opt,name=scheduler,proto3" json:"scheduler,omitempty"`                                 // name of the scheduler on whose nodes it runs; empty: default
+	Strategy         string                 `protobuf:"bytes,101,opt,name=strategy,proto3" json:"strategy,omitempty"`                                   // BALANCED or EFFICIENT; empty: its scheduler's
+	Prefer           string                 `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`                                       // name of the node that gets its slots first; empty: none
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1198,6 +1201,27 @@ func (x *Processor) GetApart() bool {
 		return x.Apart
 	}
 	return false
+}
+
+func (x *Processor) GetScheduler() string {
+	if x != nil {
+		return x.Scheduler
+	}
+	return ""
+}
+
+func (x *Processor) GetStrategy() string {
+	if x != nil {
+		return x.Strategy
+	}
+	return ""
+}
+
+func (x *Processor) GetPrefer() string {
+	if x != nil {
+		return x.Prefer
+	}
+	return ""
 }
 
 // Code is what a processor runs, and what its environment is made of.
@@ -1967,7 +1991,7 @@ type Node struct {
 	PeerAddress   string                 `protobuf:"bytes,11,opt,name=peer_address,json=peerAddress,proto3" json:"peer_address,omitempty"`
 	GossipAddress string                 `protobuf:"bytes,12,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
 	Version       string                 `protobuf:"bytes,13,opt,name=version,proto3" json:"version,omitempty"`
-	Scheduler     string                 `protobuf:"bytes,14,opt,name=scheduler,proto3" json:"scheduler,omitempty"`
+	Scheduler     string                 `protobuf:"bytes,14,opt,name=scheduler,proto3" json:"scheduler,omitempty"`                            // id; an update may give its name
 	DownSince     int64                  `protobuf:"varint,15,opt,name=down_since,json=downSince,proto3" json:"down_since,omitempty"`          // microseconds since 1970, UTC, from the log; 0: it is up
 	FeatureLevel  uint32                 `protobuf:"varint,16,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the highest that its build supports
 	LevelSince    int64                  `protobuf:"varint,17,opt,name=level_since,json=levelSince,proto3" json:"level_since,omitempty"`       // microseconds since 1970, UTC, from the log: since when it supports that; 0: not known
@@ -2230,9 +2254,10 @@ type Worker struct {
 	Commit     string                 `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
 	Slot       int32                  `protobuf:"varint,9,opt,name=slot,proto3" json:"slot,omitempty"`
 	// What its node says of it now, to who lists workers:
-	Memory        int64 `protobuf:"varint,10,opt,name=memory,proto3" json:"memory,omitempty"`   // bytes that it and what it started have
-	Cputime       int64 `protobuf:"varint,11,opt,name=cputime,proto3" json:"cputime,omitempty"` // milliseconds of CPU time that they took
-	Calls         int64 `protobuf:"varint,12,opt,name=calls,proto3" json:"calls,omitempty"`     // that it has ended
+	Memory        int64  `protobuf:"varint,10,opt,name=memory,proto3" json:"memory,omitempty"`   // bytes that it and what it started have
+	Cputime       int64  `protobuf:"varint,11,opt,name=cputime,proto3" json:"cputime,omitempty"` // milliseconds of CPU time that they took
+	Calls         int64  `protobuf:"varint,12,opt,name=calls,proto3" json:"calls,omitempty"`     // that it has ended
+	State         string `protobuf:"bytes,13,opt,name=state,proto3" json:"state,omitempty"`      // busy, lending, waiting, idle or parked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2349,6 +2374,13 @@ func (x *Worker) GetCalls() int64 {
 		return x.Calls
 	}
 	return 0
+}
+
+func (x *Worker) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
 }
 
 // Deployment is the placement of some of a processor's slots on a node.
@@ -3352,6 +3384,7 @@ func (x *Network) GetApart() bool {
 	return false
 }
 
+// Scheduler is a named part of the network: its processors run on its nodes, and on no others.
 type Scheduler struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Strategy      string                 `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"` // BALANCED or EFFICIENT
@@ -3526,7 +3559,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xef\r\n" +
+	"\"\xd3\x0e\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -3582,7 +3615,10 @@ const file_messages_model_proto_rawDesc = "" +
 	"\asecrets\x18P \x03(\tB\x04\x98\xb5\x18\x01R\asecrets\x12\x1a\n" +
 	"\x05needs\x18S \x03(\tB\x04\x98\xb5\x18\x01R\x05needs\x12'\n" +
 	"\x0fsecrets_changed\x18Q \x01(\x04R\x0esecretsChanged\x12\x1a\n" +
-	"\x05apart\x18R \x01(\bB\x04\x98\xb5\x18\x01R\x05apartB\t\n" +
+	"\x05apart\x18R \x01(\bB\x04\x98\xb5\x18\x01R\x05apart\x12\"\n" +
+	"\tscheduler\x18d \x01(\tB\x04\x98\xb5\x18\x01R\tscheduler\x12 \n" +
+	"\bstrategy\x18e \x01(\tB\x04\x98\xb5\x18\x01R\bstrategy\x12\x1c\n" +
+	"\x06prefer\x18f \x01(\tB\x04\x98\xb5\x18\x01R\x06preferB\t\n" +
 	"\a_weightB\a\n" +
 	"\x05_idle\"\xfb\x01\n" +
 	"\x04Code\x12\x18\n" +
@@ -3669,7 +3705,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vhas_default\x18\x04 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x05 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x06 \x01(\tR\x04type\"\xaa\x04\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\"\xb0\x04\n" +
 	"\x04Node\x12\x1a\n" +
 	"\bhostname\x18\x01 \x01(\tR\bhostname\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12\x18\n" +
@@ -3685,8 +3721,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"apiAddress\x12!\n" +
 	"\fpeer_address\x18\v \x01(\tR\vpeerAddress\x12%\n" +
 	"\x0egossip_address\x18\f \x01(\tR\rgossipAddress\x12\x18\n" +
-	"\aversion\x18\r \x01(\tR\aversion\x12\x1c\n" +
-	"\tscheduler\x18\x0e \x01(\tR\tscheduler\x12\x1d\n" +
+	"\aversion\x18\r \x01(\tR\aversion\x12\"\n" +
+	"\tscheduler\x18\x0e \x01(\tB\x04\x98\xb5\x18\x01R\tscheduler\x12\x1d\n" +
 	"\n" +
 	"down_since\x18\x0f \x01(\x03R\tdownSince\x12#\n" +
 	"\rfeature_level\x18\x10 \x01(\rR\ffeatureLevel\x12\x1f\n" +
@@ -3699,7 +3735,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x12\n" +
 	"\x04cpus\x18\x03 \x01(\x05R\x04cpus\x12\x12\n" +
 	"\x04port\x18\x04 \x01(\x05R\x04port\x12\x10\n" +
-	"\x03pid\x18\x05 \x01(\x05R\x03pid\"\xb8\x02\n" +
+	"\x03pid\x18\x05 \x01(\x05R\x03pid\"\xce\x02\n" +
 	"\x06Worker\x12\x14\n" +
 	"\x05agent\x18\x01 \x01(\tR\x05agent\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1c\n" +
@@ -3715,7 +3751,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06memory\x18\n" +
 	" \x01(\x03R\x06memory\x12\x18\n" +
 	"\acputime\x18\v \x01(\x03R\acputime\x12\x14\n" +
-	"\x05calls\x18\f \x01(\x03R\x05calls\"\x90\x02\n" +
+	"\x05calls\x18\f \x01(\x03R\x05calls\x12\x14\n" +
+	"\x05state\x18\r \x01(\tR\x05state\"\x90\x02\n" +
 	"\n" +
 	"Deployment\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +

@@ -618,6 +618,9 @@ export interface Processor {
   needs?: string[];
   secretsChanged?: string;
   apart?: boolean;
+  scheduler?: string;
+  strategy?: string;
+  prefer?: string;
 }
 
 export interface Code {
@@ -749,6 +752,7 @@ export interface Worker {
   memory?: string;
   cputime?: string;
   calls?: string;
+  state?: string;
 }
 
 export interface Deployment {
@@ -841,6 +845,7 @@ export interface ObjectResponse {
   held?: string;
   related?: Object[];
   gate?: Gate;
+  cause?: string;
 }
 
 export interface Gate {
@@ -1069,6 +1074,7 @@ export interface GroupInfo {
   running?: string;
   problem?: string;
   featureLevel?: number;
+  lagging?: string[];
 }
 
 export interface ListSlotsRequest {
@@ -1086,6 +1092,7 @@ export interface NodeSlots {
   slots?: SlotInfo[];
   error?: string;
   until?: string;
+  fsync?: string;
 }
 
 export interface SlotInfo {
@@ -1102,6 +1109,7 @@ export interface SlotInfo {
   processorId?: string;
   call?: string;
   cpus?: number;
+  lacksMemory?: boolean;
 }
 
 export interface GetHistoryRequest {
