@@ -81,7 +81,7 @@ func BenchmarkDecodeTold(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for name, decode := range map[string]func([]byte, proto.Message) error{"by hand": Decode, "protobuf": proto.Unmarshal} {
+	for name, decode := range map[string]func([]byte, proto.Message) error{"generated": Decode, "protobuf": proto.Unmarshal} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
@@ -107,7 +107,7 @@ func BenchmarkHandOver(b *testing.B) {
 		name   string
 		encode func([]byte, proto.Message) ([]byte, error)
 		decode func([]byte, proto.Message) error
-	}{{"by hand", Append, Decode}, {"protobuf", proto.MarshalOptions{}.MarshalAppend, proto.Unmarshal}} {
+	}{{"generated", Append, Decode}, {"protobuf", proto.MarshalOptions{}.MarshalAppend, proto.Unmarshal}} {
 		b.Run(way.name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

@@ -7,7 +7,7 @@ import (
 )
 
 // Codec stands in the place of Connect's own for protobuf, on both sides: what clients ask
-// for and are told of calls is encoded and decoded by hand. Connect appends to memory that it
+// for and are told of calls is encoded and decoded without reflection. Connect appends to memory that it
 // uses again.
 type Codec struct{}
 

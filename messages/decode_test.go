@@ -2,10 +2,13 @@ package messages
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages/wire/wiretest"
 )
 
 // often are commands with all that those have that are decoded by hand.
@@ -180,4 +183,58 @@ func FuzzDecodeTold(f *testing.F) {
 			t.Fatalf("%x was read as\n%v, want\n%v", b, got, want)
 		}
 	})
+}
+
+// TestEachFieldIsDecoded walks the descriptors, so that it covers a field from the day it is added.
+// Only calls that nodes hand to each other may point into the bytes that they were read from.
+func TestEachFieldIsDecoded(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	for _, kind := range []proto.Message{new(Enqueue), new(EnqueueBatch), new(Complete), new(PutChunk), new(RunRequest), new(CallInfo), new(Call)} {
+		fields := kind.ProtoReflect().Descriptor().Fields()
+		for i := range 20 * fields.Len() {
+			field := fields.Get(i % fields.Len())
+			if field.IsMap() { // protobuf reads a message that has one
+				continue
+			}
+			m := kind.ProtoReflect().New().Interface()
+			wiretest.Fill(m.ProtoReflect(), field, rng)
+			// Without the fields of later versions, which Fill puts in and which are left to protobuf.
+			if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(marshalled(t, m), m); err != nil {
+				t.Fatal(err)
+			}
+			if call, ok := m.(*Call); ok {
+				isDecodedByHand(t, &CallResponse{Call: call})
+				continue
+			}
+			b, got, ok := marshalled(t, m), kind.ProtoReflect().New().Interface(), false
+			if command, is := TypeOf(m); is {
+				got, ok = decodeOften(Command{command, b}, nil)
+			} else {
+				ok = decodeTold(b, got)
+			}
+			clear(b)
+			if !ok || !proto.Equal(got, m) {
+				t.Fatalf("%s: %v was decoded as %v, %v", field.FullName(), m, got, ok)
+			}
+		}
+	}
+}
+
+func TestDeeperNestingIsLeftToProtobuf(t *testing.T) {
+	m := &StreamRequest{More: []*StreamRequest{{}, {More: []*StreamRequest{{Tag: 3}}}}}
+	if decodeTold(marshalled(t, m), new(StreamRequest)) {
+		t.Error("a request two levels down was read by a recursion that has no bound")
+	}
+	if got := new(StreamRequest); Decode(marshalled(t, m), got) != nil || !proto.Equal(got, m) {
+		t.Errorf("%v was decoded as %v", m, got)
+	}
+}
+
+func marshalled(t *testing.T, m proto.Message) []byte {
+	t.Helper()
+	b, err := proto.Marshal(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }

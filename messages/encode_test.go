@@ -24,6 +24,7 @@ func byHand[M proto.Message](t *testing.T) func(M) []byte {
 func TestFrequentMessagesAreEncodedAsProtobufDoes(t *testing.T) {
 	wiretest.Encodes(t, byHand[*Enqueue](t))
 	wiretest.Encodes(t, byHand[*Complete](t))
+	wiretest.Encodes(t, byHand[*PutChunk](t))
 	wiretest.Encodes(t, byHand[*CompleteBatch](t))
 	wiretest.Encodes(t, byHand[*StreamResponse](t))
 	wiretest.Encodes(t, byHand[*ResultsResponse](t))
@@ -104,7 +105,7 @@ func BenchmarkEncodeAnswers(b *testing.B) {
 	for _, way := range []struct {
 		name   string
 		encode func([]byte, proto.Message) ([]byte, error)
-	}{{"by hand", Append}, {"protobuf", proto.MarshalOptions{}.MarshalAppend}} {
+	}{{"generated", Append}, {"protobuf", proto.MarshalOptions{}.MarshalAppend}} {
 		b.Run(way.name, func(b *testing.B) {
 			for b.Loop() {
 				if _, err := way.encode(into, m); err != nil {

@@ -42,6 +42,14 @@ func Number[T ~int32 | ~int64 | ~uint32 | ~uint64](b []byte, field Field, n T) [
 	return varint(tag(b, field, protowire.VarintType), uint64(n))
 }
 
+// OptionalNumber appends a number that is there, also if it is 0.
+func OptionalNumber[T ~int32 | ~int64 | ~uint32 | ~uint64](b []byte, field Field, n *T) []byte {
+	if n == nil {
+		return b
+	}
+	return varint(tag(b, field, protowire.VarintType), uint64(*n))
+}
+
 // Flag appends a bool.
 func Flag(b []byte, field Field, on bool) []byte {
 	if !on {

@@ -1,8 +1,8 @@
 // Command genproto makes the Go code of messages/*.proto. It needs no protoc:
 // the files are compiled here and handed to the two generator plugins, which
 // are built from the versions that tools/go.mod names. It writes itself the list of
-// the log's commands, from the options of commands.proto, and the reference of the
-// API's methods, from the comments.
+// the log's commands, from the options of commands.proto, the codec of the messages that
+// every call passes through, and the reference of the API's methods, from the comments.
 //
 // With -check it writes nothing and fails if the committed code is not current.
 package main
@@ -59,6 +59,13 @@ func run(root string, check bool) error {
 		return err
 	}
 	request := request(files)
+	code, err := codec(request)
+	if err != nil {
+		return err
+	}
+	if err := put(filepath.Join(root, codecFile), code, check); err != nil {
+		return err
+	}
 	for _, plugin := range plugins {
 		files, err := generate(plugin, request)
 		if err != nil {

@@ -1,4 +1,4 @@
-// Package wiretest makes messages for tests of what encodes and decodes by hand.
+// Package wiretest makes messages for tests of the generated encoders and decoders.
 package wiretest
 
 import (

@@ -1,0 +1,127 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/compiler/protogen"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// decoded are the messages that get a decoder. Protobuf reads other messages within them.
+var decoded = []string{"Enqueue", "EnqueueBatch", "Complete", "PutChunk", "Arguments", "NamedValue",
+	"CallRequest", "CallResponse", "AwaitSomeResponse", "Call", "Event",
+	"RunRequest", "StreamRequest", "StreamResponse", "ResultsResponse", "CallInfo", "Position"}
+
+// The three tables below save allocations; a new field needs no row in them. What they name
+// stands in messages/decode_alloc.go.
+
+// parameters are what a decoder takes beside its message: one whose texts may come again, or
+// memory for what the message points to.
+var parameters = map[string]string{
+	"Enqueue":  ", like *Enqueue",
+	"Complete": ", like *Complete",
+	"Call":     ", events *firstEvents",
+	"CallInfo": ", parts *callInfoParts",
+}
+
+// makers allocate and read a message.
+var makers = map[string]string{
+	"Arguments": "r.arguments()",
+	"Enqueue":   "r.enqueue(nil)",
+	"Call":      "r.call()",
+	"CallInfo":  "r.callInfo()",
+}
+
+// statements read a field in place of the usual ones.
+var statements = map[string]string{
+	"Enqueue.Socket":    "m.Socket = r.word(like.GetSocket())",
+	"Enqueue.Owner":     "m.Owner = r.word(like.GetOwner())",
+	"Complete.Session":  "m.Session = r.word(like.GetSession())",
+	"Complete.Slot":     "m.Slot = r.word(like.GetSlot())",
+	"Call.Events":       "m.Events = r.event(m.Events, events)",
+	"CallInfo.Socket":   "m.Socket = r.word(m.Name)",
+	"CallInfo.Tracking": "m.Tracking = r.word(m.Id)",
+	"CallInfo.Result":   "parts.result = r.string()\nm.Result = &parts.result",
+	"CallInfo.Events":   "m.Events = r.event(m.Events, &parts.firstEvents)",
+	"CallInfo.Position": "m.Position = r.position(&parts.position)",
+	// Protobuf copies the values: a client keeps them when the buffer of the answer is used again.
+	"CallInfo.Arguments": "m.Arguments = new(Arguments)\nr.byProtobuf(m.Arguments)",
+}
+
+func (w *codecWriter) decoders() {
+	for _, name := range decoded {
+		w.line("func (r *reader) read%[1]s(m *%[1]s%[2]s) {\nfor r.more() {\nswitch r.varint() {", name, parameters[name])
+		for _, f := range byNumber(w.messages[name]) {
+			w.readField(f)
+		}
+		w.line("default:\nr.bad = true\n}\n}\n}\n")
+	}
+}
+
+// readField writes the case of a field. A message that has a field without a case is left to protobuf.
+func (w *codecWriter) readField(f *protogen.Field) {
+	switch shapeOf(f) {
+	case unsupported:
+		return
+	case number, boolean:
+		w.line("case %d<<3 | number:", f.Desc.Number())
+	case text, nested:
+		w.line("case %d<<3 | text:", f.Desc.Number())
+	}
+	if f.Message != nil && !f.Desc.IsList() {
+		w.line("r.bad = r.bad || m.%s != nil // protobuf would merge them", f.GoName)
+	}
+	if s, ok := statements[f.Parent.GoIdent.GoName+"."+f.GoName]; ok {
+		w.line("%s", s)
+		return
+	}
+	value := "v"
+	if f.Message != nil {
+		w.readNested(f)
+	} else {
+		value = scalar(f)
+	}
+	switch {
+	case f.Desc.IsList():
+		w.line("m.%[1]s = append(m.%[1]s, %[2]s)", f.GoName, value)
+	case f.Desc.HasOptionalKeyword() && f.Message == nil && f.Desc.Kind() != protoreflect.BytesKind:
+		w.line("v := %s\nm.%s = &v", value, f.GoName)
+	default:
+		w.line("m.%s = %s", f.GoName, value)
+	}
+}
+
+// readNested writes what reads the message of a field into v.
+func (w *codecWriter) readNested(f *protogen.Field) {
+	switch name := f.Message.GoIdent.GoName; {
+	case !slices.Contains(decoded, name):
+		w.line("v := new(%s)\nr.byProtobuf(v)", name)
+	case makers[name] != "":
+		w.line("outer := r.enter()\nv := %s\nr.leave(outer)", makers[name])
+	case f.Message == f.Parent: // one level deep; protobuf bounds the recursion of what goes deeper
+		w.line("r.bad, r.recursing = r.bad || r.recursing, true")
+		w.line("v, outer := new(%[1]s), r.enter()\nr.read%[1]s(v)\nr.leave(outer)\nr.recursing = false", name)
+	default:
+		w.line("v, outer := new(%[1]s), r.enter()\nr.read%[1]s(v)\nr.leave(outer)", name)
+	}
+}
+
+// scalar is the expression that reads a field which is no message.
+func scalar(f *protogen.Field) string {
+	switch kind := f.Desc.Kind(); kind {
+	case protoreflect.StringKind:
+		return "r.string()"
+	case protoreflect.BytesKind:
+		if f.Desc.IsList() || f.Desc.HasOptionalKeyword() {
+			return "orEmpty(r.bytes())"
+		}
+		return "r.bytes()"
+	case protoreflect.BoolKind:
+		return "r.varint() != 0"
+	case protoreflect.EnumKind:
+		return f.Enum.GoIdent.GoName + "(r.varint())"
+	default:
+		return fmt.Sprintf("%s(r.varint())", kind)
+	}
+}
