@@ -85,7 +85,9 @@ var methods = map[string]Rule{
 	steers + "Rerun":  asks(func(m *messages.RerunRequest) []Need { return sendAgain(m.Id) }),
 	steers + "Pause":  call[*messages.SteerRequest](CancelTask),
 	steers + "Resume": call[*messages.SteerRequest](CancelTask),
-	steers + "Answer": call[*messages.AnswerRequest](CancelTask),
+	steers + "Answer": asks(func(m *messages.AnswerRequest) []Need {
+		return []Need{{Any: []Right{CancelTask}, Call: m.Id, Event: m.Event, Own: true}}
+	}),
 
 	objects + "Create":  asks(create),
 	objects + "Update":  asks(update),
@@ -107,6 +109,7 @@ var methods = map[string]Rule{
 	accounts + "AddToken":     asks(func(m *messages.AddTokenRequest) []Need { return owner(m.User) }),
 	accounts + "RevokeTokens": asks(revokeTokens),
 	accounts + "ListAudit":    network[*messages.ListAuditRequest]("LS_AUDIT"),
+	accounts + "CheckClosing": network[*messages.CheckClosingRequest](All),
 	accounts + "Rotate":       network[*messages.RotateRequest](All), // whoever has the secret is trusted with everything
 	accounts + "Invite":       asks(func(*messages.InviteRequest) []Need { return []Need{{Any: []Right{"ADD_NODE"}}} }),
 	objects + "ListSlots":     asks(func(*messages.ListSlotsRequest) []Need { return []Need{{Any: []Right{"LS_WORKERS"}}} }),
@@ -137,12 +140,16 @@ var methods = map[string]Rule{
 	}),
 }
 
+// Profiles is where a node serves its profiles, which may show the arguments of any call.
+const Profiles = "/debug/pprof/"
+
 // paths has a row for each path that is no method.
 var paths = map[string]Rule{
 	"/":        {who: anybody},
 	"/healthz": {who: anybody},
 	"/readyz":  {who: anybody},
 	"/ui/":     {who: anybody}, // the page's files: what it shows it asks of the methods
+	Profiles:   {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{All}}} }},
 	"/metrics": {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{"READ_NODE"}}} }},
 }
 

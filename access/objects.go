@@ -109,17 +109,28 @@ func leadsTo(o *messages.Object, set func(field string) bool) (needs []Need) {
 	if name := o.GetSink().GetSecret(); name != "" && set("sink.secret") {
 		needs = append(needs, on(messages.Kind_KIND_SECRET, name, ReadSecret))
 	}
+	var secrets []string
 	if set("processor.secrets") {
-		for _, text := range o.GetProcessor().GetSecrets() {
-			_, name, two := strings.Cut(text, "=")
-			if !two {
-				name = text
-			}
-			needs = append(needs, on(messages.Kind_KIND_SECRET, name, ReadSecret))
+		secrets = append(secrets, o.GetProcessor().GetSecrets()...)
+	}
+	if set("processor.secret_files") {
+		secrets = append(secrets, o.GetProcessor().GetSecretFiles()...)
+	}
+	for _, r := range o.GetNetwork().GetRepositories() {
+		if r.GetSecret() != "" && set("network.repositories") {
+			secrets = append(secrets, r.Secret)
 		}
+	}
+	for _, text := range secrets {
+		needs = append(needs, on(messages.Kind_KIND_SECRET, text[strings.IndexByte(text, '=')+1:], ReadSecret))
+	}
+	if privileges := o.GetProcessor().GetPrivileges(); len(privileges) > 0 && set("processor.privileges") {
+		needs = append(needs, Need{Any: []Right{addPrivilege}, Gives: Grants(privileges)})
 	}
 	return needs
 }
+
+const addPrivilege Right = "ADD_PRIVILEGE"
 
 // codeFields are the fields of a processor that say what runs.
 var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "python", "overrides",
@@ -134,6 +145,12 @@ func update(m *messages.UpdateRequest) []Need {
 	needs := leadsTo(m.Object, func(field string) bool { return slices.Contains(m.Fields, field) })
 	if slices.Contains(m.Fields, "owner") {
 		needs = append(needs, owner(m.Object.GetOwner())...)
+	}
+	if slices.Contains(m.Fields, "processor.privileges") && len(m.Object.GetProcessor().GetPrivileges()) == 0 { // it may run all that its owner may, then
+		needs = append(needs, Need{Any: []Right{addPrivilege}, Gives: []Grant{{Right: RunTask}}})
+	}
+	if slices.Contains(m.Fields, "processor.password") { // whoever knows it runs its sockets
+		needs = append(needs, on(m.Kind, m.Name, RunTask))
 	}
 	var asked []Right
 	for _, field := range m.Fields {

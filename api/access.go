@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/api/backend"
@@ -18,7 +19,9 @@ type Access struct {
 	Founder string        // user that the node runs as, who needs no token over loopback; empty: everybody does
 	Invites guard.Invites // nil: the network has no secret
 	// Seal encrypts what is to stand in a log, for one purpose. nil: there are no secrets.
-	Seal func(ctx context.Context, purpose string, value []byte) ([]byte, error)
+	Seal    func(ctx context.Context, purpose string, value []byte) ([]byte, error)
+	Nodes   guard.Nodes   // nil: this one is alone
+	LoginAt func() string // what "flowcli login" takes on another machine; nil: nothing
 	// Rotate gives the network another secret. nil: it has none.
 	Rotate func(ctx context.Context) (*messages.RotateResponse, error)
 }
@@ -27,6 +30,7 @@ type Access struct {
 func (c Config) guard(cluster Cluster, reader *backend.Reader) guard.Config {
 	return guard.Config{
 		Model: reader, Closed: c.Access.Closed, Founder: c.Access.Founder, Invites: c.Access.Invites, Seal: c.Access.Seal, Rotate: c.Access.Rotate, Name: c.Name,
+		Nodes: c.Access.Nodes, LoginAt: c.Access.LoginAt, Logger: c.Logger,
 		Latest: func(ctx context.Context) error {
 			return reader.Latest(ctx, nil, func(kv.View, uint64) error { return nil })
 		},
@@ -38,4 +42,13 @@ func (c Config) guard(cluster Cluster, reader *backend.Reader) guard.Config {
 			return reply, err
 		},
 	}
+}
+
+// Guard is what decides which requests go on. The node has it make tokens for workers, and guard its profiles.
+func (a *API) Guard() *guard.Guard { return a.guard }
+
+// deniedCounter counts what a guard refuses.
+func deniedCounter(g *guard.Guard) prometheus.Collector {
+	return prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "flow_api_denied_total", Help: "Requests and logins that were refused for lack of a token, a password or a right."},
+		func() float64 { return float64(g.Refusals()) })
 }

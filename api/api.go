@@ -158,6 +158,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	memory := admission.NewBudget()
 	if config.Metrics != nil {
 		addMetrics(paths, config.Metrics, running, waiting, memory)
+		config.Metrics.MustRegister(deniedCounter(guard))
 	}
 	known := guard.Identify(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux))))
 	return &API{

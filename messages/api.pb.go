@@ -6072,6 +6072,8 @@ type LoginRequest struct {
 	Password      string                 `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"` // of the token, for those who list them
 	Lifetime      int64                  `protobuf:"varint,4,opt,name=lifetime,proto3" json:"lifetime,omitempty"`      // milliseconds; 0: 90 days
+	Code          string                 `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`               // from AddToken with code, in place of name and password
+	Proof         []byte                 `protobuf:"bytes,6,opt,name=proof,proto3" json:"proof,omitempty"`             // of the network's secret, in place of a password: the user is added as an admin
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6132,6 +6134,20 @@ func (x *LoginRequest) GetLifetime() int64 {
 		return x.Lifetime
 	}
 	return 0
+}
+
+func (x *LoginRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *LoginRequest) GetProof() []byte {
+	if x != nil {
+		return x.Proof
+	}
+	return nil
 }
 
 // Credential is a token that was made just now.
@@ -6243,11 +6259,12 @@ type Identity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"` // name
 	Roles         []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"` // those of its roles included
-	Token         string                 `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`           // id of the token that came with the request; empty: none did
-	Ends          int64                  `protobuf:"varint,5,opt,name=ends,proto3" json:"ends,omitempty"`            // of the token: microseconds since 1970, UTC; 0: never
-	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`          // known by the operating system: the user that the node runs as
-	Access        string                 `protobuf:"bytes,7,opt,name=access,proto3" json:"access,omitempty"`         // of the network: open or closed
+	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`          // those of its roles included
+	Token         string                 `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`                    // id of the token that came with the request; empty: none did
+	Ends          int64                  `protobuf:"varint,5,opt,name=ends,proto3" json:"ends,omitempty"`                     // of the token: microseconds since 1970, UTC; 0: never
+	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                   // known by the operating system: the user that the node runs as
+	Access        string                 `protobuf:"bytes,7,opt,name=access,proto3" json:"access,omitempty"`                  // of the network: open or closed
+	LoginAt       string                 `protobuf:"bytes,8,opt,name=login_at,json=loginAt,proto3" json:"login_at,omitempty"` // what "flowcli login" takes on another machine; empty: the node serves its own machine alone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6331,6 +6348,13 @@ func (x *Identity) GetAccess() string {
 	return ""
 }
 
+func (x *Identity) GetLoginAt() string {
+	if x != nil {
+		return x.LoginAt
+	}
+	return ""
+}
+
 type CanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Right         string                 `protobuf:"bytes,1,opt,name=right,proto3" json:"right,omitempty"` // RUN_TASK
@@ -6395,6 +6419,7 @@ type CanResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Allowed       bool                   `protobuf:"varint,1,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	Why           string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	Hint          string                 `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"` // the command that would give the right
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6443,12 +6468,20 @@ func (x *CanResponse) GetWhy() string {
 	return ""
 }
 
+func (x *CanResponse) GetHint() string {
+	if x != nil {
+		return x.Hint
+	}
+	return ""
+}
+
 type AddTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`             // name; empty: who asks
 	Lifetime      int64                  `protobuf:"varint,2,opt,name=lifetime,proto3" json:"lifetime,omitempty"`    // milliseconds; 0: 90 days; negative: for ever
 	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"` // what it is good for; none: all that its user may do
 	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	Code          bool                   `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // answer with a code, which Login at the same node exchanges for the token: once, within a minute
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6511,6 +6544,13 @@ func (x *AddTokenRequest) GetDescription() string {
 	return ""
 }
 
+func (x *AddTokenRequest) GetCode() bool {
+	if x != nil {
+		return x.Code
+	}
+	return false
+}
+
 type RevokeTokensRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
@@ -6565,7 +6605,8 @@ func (x *RevokeTokensRequest) GetUser() string {
 
 type RevokeTokensResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Revoked       []string               `protobuf:"bytes,1,rep,name=revoked,proto3" json:"revoked,omitempty"` // ids
+	Revoked       []string               `protobuf:"bytes,1,rep,name=revoked,proto3" json:"revoked,omitempty"`         // ids
+	Unconfirmed   []string               `protobuf:"bytes,2,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"` // names of nodes that have not said that they know it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6607,6 +6648,255 @@ func (x *RevokeTokensResponse) GetRevoked() []string {
 	return nil
 }
 
+func (x *RevokeTokensResponse) GetUnconfirmed() []string {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
+type CheckClosingRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckClosingRequest) Reset() {
+	*x = CheckClosingRequest{}
+	mi := &file_messages_api_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckClosingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckClosingRequest) ProtoMessage() {}
+
+func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
+func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
+}
+
+type CheckClosingResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Visitors      []*Visitor             `protobuf:"bytes,1,rep,name=visitors,proto3" json:"visitors,omitempty"`   // who came without a token, and would need one
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`        // microseconds since 1970, UTC: from then on all nodes that answered have noted visitors
+	Silent        []string               `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`       // names of nodes that did not answer
+	Variables     []*ClosingNote         `protobuf:"bytes,4,rep,name=variables,proto3" json:"variables,omitempty"` // of the nodes, which a processor's functions name and would not inherit
+	Clear         []*ClosingNote         `protobuf:"bytes,5,rep,name=clear,proto3" json:"clear,omitempty"`         // credentials that the log holds in clear
+	Owners        []string               `protobuf:"bytes,6,rep,name=owners,proto3" json:"owners,omitempty"`       // of objects, who would become users
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckClosingResponse) Reset() {
+	*x = CheckClosingResponse{}
+	mi := &file_messages_api_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckClosingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckClosingResponse) ProtoMessage() {}
+
+func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
+func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *CheckClosingResponse) GetVisitors() []*Visitor {
+	if x != nil {
+		return x.Visitors
+	}
+	return nil
+}
+
+func (x *CheckClosingResponse) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *CheckClosingResponse) GetSilent() []string {
+	if x != nil {
+		return x.Silent
+	}
+	return nil
+}
+
+func (x *CheckClosingResponse) GetVariables() []*ClosingNote {
+	if x != nil {
+		return x.Variables
+	}
+	return nil
+}
+
+func (x *CheckClosingResponse) GetClear() []*ClosingNote {
+	if x != nil {
+		return x.Clear
+	}
+	return nil
+}
+
+func (x *CheckClosingResponse) GetOwners() []string {
+	if x != nil {
+		return x.Owners
+	}
+	return nil
+}
+
+// Visitor is a client that called a method of an open network without a token.
+type Visitor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"` // as its Flow-User says
+	Method        string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	Last          int64                  `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"` // microseconds since 1970, UTC, to about a minute
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Visitor) Reset() {
+	*x = Visitor{}
+	mi := &file_messages_api_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Visitor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Visitor) ProtoMessage() {}
+
+func (x *Visitor) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
+func (*Visitor) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *Visitor) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Visitor) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Visitor) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Visitor) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+// ClosingNote is something about a processor that needs attention before the network is closed.
+type ClosingNote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name
+	What          string                 `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClosingNote) Reset() {
+	*x = ClosingNote{}
+	mi := &file_messages_api_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClosingNote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClosingNote) ProtoMessage() {}
+
+func (x *ClosingNote) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
+func (*ClosingNote) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *ClosingNote) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ClosingNote) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
 type ListAuditRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`                 // microseconds since 1970, UTC; 0: from the first that is kept
@@ -6621,7 +6911,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6633,7 +6923,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6646,7 +6936,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -6701,7 +6991,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6713,7 +7003,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6726,7 +7016,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -6751,7 +7041,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6763,7 +7053,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6776,7 +7066,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 type RotateResponse struct {
@@ -6789,7 +7079,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6801,7 +7091,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6814,7 +7104,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -6840,7 +7130,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6852,7 +7142,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6865,7 +7155,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -6885,7 +7175,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6897,7 +7187,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6910,7 +7200,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -6937,7 +7227,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6949,7 +7239,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6962,7 +7252,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -6988,7 +7278,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7000,7 +7290,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7013,7 +7303,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -7033,7 +7323,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7045,7 +7335,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7058,7 +7348,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -7084,7 +7374,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7096,7 +7386,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7109,7 +7399,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -7134,7 +7424,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7146,7 +7436,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7159,7 +7449,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -7226,7 +7516,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7238,7 +7528,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7251,7 +7541,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -7362,7 +7652,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7374,7 +7664,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7387,7 +7677,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -7417,7 +7707,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7429,7 +7719,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7442,7 +7732,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -7482,7 +7772,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7494,7 +7784,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7507,7 +7797,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -7569,7 +7859,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7581,7 +7871,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7594,7 +7884,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -7622,7 +7912,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7634,7 +7924,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7647,7 +7937,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -7683,7 +7973,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7695,7 +7985,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7708,7 +7998,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -7750,7 +8040,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7762,7 +8052,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7775,7 +8065,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -7848,7 +8138,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7860,7 +8150,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7873,7 +8163,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -7933,7 +8223,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +8235,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8248,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -8023,7 +8313,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8035,7 +8325,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8048,7 +8338,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -8082,7 +8372,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8094,7 +8384,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8107,7 +8397,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -8135,7 +8425,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8147,7 +8437,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8160,7 +8450,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -8192,7 +8482,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8204,7 +8494,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8217,7 +8507,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 type DescribeResponse struct {
@@ -8229,7 +8519,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8241,7 +8531,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8254,7 +8544,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -8275,7 +8565,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8287,7 +8577,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8300,7 +8590,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *TableInfo) GetName() string {
@@ -8336,7 +8626,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8348,7 +8638,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8361,7 +8651,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -8913,19 +9203,21 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05began\x18\x01 \x01(\x03R\x05began\"\x0e\n" +
 	"\fPauseRequest\"\x0f\n" +
 	"\rResumeRequest\"\x16\n" +
-	"\x14FinishUpgradeRequest\"|\n" +
+	"\x14FinishUpgradeRequest\"\xa6\x01\n" +
 	"\fLoginRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1a\n" +
 	"\bpassword\x18\x02 \x01(\tR\bpassword\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x1a\n" +
-	"\blifetime\x18\x04 \x01(\x03R\blifetime\"Z\n" +
+	"\blifetime\x18\x04 \x01(\x03R\blifetime\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\tR\x04code\x12\x14\n" +
+	"\x05proof\x18\x06 \x01(\fR\x05proof\"Z\n" +
 	"\n" +
 	"Credential\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x12\n" +
 	"\x04ends\x18\x04 \x01(\x03R\x04ends\"\x0f\n" +
-	"\rWhoAmIRequest\"\xac\x01\n" +
+	"\rWhoAmIRequest\"\xc7\x01\n" +
 	"\bIdentity\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
 	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x1e\n" +
@@ -8935,27 +9227,47 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05token\x18\x04 \x01(\tR\x05token\x12\x12\n" +
 	"\x04ends\x18\x05 \x01(\x03R\x04ends\x12\x14\n" +
 	"\x05local\x18\x06 \x01(\bR\x05local\x12\x16\n" +
-	"\x06access\x18\a \x01(\tR\x06access\"F\n" +
+	"\x06access\x18\a \x01(\tR\x06access\x12\x19\n" +
+	"\blogin_at\x18\b \x01(\tR\aloginAt\"F\n" +
 	"\n" +
 	"CanRequest\x12\x14\n" +
 	"\x05right\x18\x01 \x01(\tR\x05right\x12\x0e\n" +
 	"\x02on\x18\x02 \x01(\tR\x02on\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"9\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"M\n" +
 	"\vCanResponse\x12\x18\n" +
 	"\aallowed\x18\x01 \x01(\bR\aallowed\x12\x10\n" +
-	"\x03why\x18\x02 \x01(\tR\x03why\"\x83\x01\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\x12\x12\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\x97\x01\n" +
 	"\x0fAddTokenRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1a\n" +
 	"\blifetime\x18\x02 \x01(\x03R\blifetime\x12\x1e\n" +
 	"\n" +
 	"privileges\x18\x03 \x03(\tR\n" +
 	"privileges\x12 \n" +
-	"\vdescription\x18\x04 \x01(\tR\vdescription\";\n" +
+	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\bR\x04code\";\n" +
 	"\x13RevokeTokensRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
-	"\x04user\x18\x02 \x01(\tR\x04user\"0\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\"R\n" +
 	"\x14RevokeTokensResponse\x12\x18\n" +
-	"\arevoked\x18\x01 \x03(\tR\arevoked\"\xa6\x01\n" +
+	"\arevoked\x18\x01 \x03(\tR\arevoked\x12 \n" +
+	"\vunconfirmed\x18\x02 \x03(\tR\vunconfirmed\"\x15\n" +
+	"\x13CheckClosingRequest\"\xea\x01\n" +
+	"\x14CheckClosingResponse\x12,\n" +
+	"\bvisitors\x18\x01 \x03(\v2\x10.flow.v1.VisitorR\bvisitors\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
+	"\x06silent\x18\x03 \x03(\tR\x06silent\x122\n" +
+	"\tvariables\x18\x04 \x03(\v2\x14.flow.v1.ClosingNoteR\tvariables\x12*\n" +
+	"\x05clear\x18\x05 \x03(\v2\x14.flow.v1.ClosingNoteR\x05clear\x12\x16\n" +
+	"\x06owners\x18\x06 \x03(\tR\x06owners\"c\n" +
+	"\aVisitor\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x16\n" +
+	"\x06method\x18\x03 \x01(\tR\x06method\x12\x12\n" +
+	"\x04last\x18\x04 \x01(\x03R\x04last\"?\n" +
+	"\vClosingNote\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04what\x18\x02 \x01(\tR\x04what\"\xa6\x01\n" +
 	"\x10ListAuditRequest\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12!\n" +
@@ -9132,7 +9444,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"BackupKept\x12\x1a.flow.v1.BackupKeptRequest\x1a\x17.flow.v1.ObjectResponse\x127\n" +
 	"\x05Pause\x12\x15.flow.v1.PauseRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Resume\x12\x16.flow.v1.ResumeRequest\x1a\x17.flow.v1.ObjectResponse\x12G\n" +
-	"\rFinishUpgrade\x12\x1d.flow.v1.FinishUpgradeRequest\x1a\x17.flow.v1.ObjectResponse2\x97\x04\n" +
+	"\rFinishUpgrade\x12\x1d.flow.v1.FinishUpgradeRequest\x1a\x17.flow.v1.ObjectResponse2\xe4\x04\n" +
 	"\x06Access\x123\n" +
 	"\x05Login\x12\x15.flow.v1.LoginRequest\x1a\x13.flow.v1.Credential\x123\n" +
 	"\x06WhoAmI\x12\x16.flow.v1.WhoAmIRequest\x1a\x11.flow.v1.Identity\x120\n" +
@@ -9142,7 +9454,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06Invite\x12\x16.flow.v1.InviteRequest\x1a\x13.flow.v1.Invitation\x123\n" +
 	"\x04Join\x12\x14.flow.v1.JoinRequest\x1a\x15.flow.v1.JoinResponse\x12B\n" +
 	"\tListAudit\x12\x19.flow.v1.ListAuditRequest\x1a\x1a.flow.v1.ListAuditResponse\x129\n" +
-	"\x06Rotate\x12\x16.flow.v1.RotateRequest\x1a\x17.flow.v1.RotateResponse2\xe0\x01\n" +
+	"\x06Rotate\x12\x16.flow.v1.RotateRequest\x1a\x17.flow.v1.RotateResponse\x12K\n" +
+	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\xe0\x01\n" +
 	"\tWorkflows\x127\n" +
 	"\x05Rerun\x12\x15.flow.v1.RerunRequest\x1a\x17.flow.v1.SubmitResponse\x121\n" +
 	"\x05Pause\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x122\n" +
@@ -9168,7 +9481,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 123)
 var file_messages_api_proto_goTypes = []any{
 	(*RerunRequest)(nil),          // 0: flow.v1.RerunRequest
 	(*SteerRequest)(nil),          // 1: flow.v1.SteerRequest
@@ -9259,51 +9572,55 @@ var file_messages_api_proto_goTypes = []any{
 	(*AddTokenRequest)(nil),       // 86: flow.v1.AddTokenRequest
 	(*RevokeTokensRequest)(nil),   // 87: flow.v1.RevokeTokensRequest
 	(*RevokeTokensResponse)(nil),  // 88: flow.v1.RevokeTokensResponse
-	(*ListAuditRequest)(nil),      // 89: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),     // 90: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),         // 91: flow.v1.RotateRequest
-	(*RotateResponse)(nil),        // 92: flow.v1.RotateResponse
-	(*InviteRequest)(nil),         // 93: flow.v1.InviteRequest
-	(*Invitation)(nil),            // 94: flow.v1.Invitation
-	(*JoinRequest)(nil),           // 95: flow.v1.JoinRequest
-	(*JoinResponse)(nil),          // 96: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),      // 97: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),     // 98: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),             // 99: flow.v1.NodeSlots
-	(*SlotInfo)(nil),              // 100: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),     // 101: flow.v1.GetHistoryRequest
-	(*History)(nil),               // 102: flow.v1.History
-	(*Minute)(nil),                // 103: flow.v1.Minute
-	(*ExportRequest)(nil),         // 104: flow.v1.ExportRequest
-	(*ExportResponse)(nil),        // 105: flow.v1.ExportResponse
-	(*Seen)(nil),                  // 106: flow.v1.Seen
-	(*ComposeRequest)(nil),        // 107: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),           // 108: flow.v1.ComposePlan
-	(*ComposeChange)(nil),         // 109: flow.v1.ComposeChange
-	(*ComposeValue)(nil),          // 110: flow.v1.ComposeValue
-	(*SelectRequest)(nil),         // 111: flow.v1.SelectRequest
-	(*SelectResponse)(nil),        // 112: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),       // 113: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),      // 114: flow.v1.DescribeResponse
-	(*TableInfo)(nil),             // 115: flow.v1.TableInfo
-	(*ColumnInfo)(nil),            // 116: flow.v1.ColumnInfo
-	nil,                           // 117: flow.v1.RunRequest.NamedEntry
-	nil,                           // 118: flow.v1.PatchDeadRequest.SetEntry
-	(*ErrorInfo)(nil),             // 119: flow.v1.ErrorInfo
-	(*Arrival)(nil),               // 120: flow.v1.Arrival
-	(*Failure)(nil),               // 121: flow.v1.Failure
-	(*Event)(nil),                 // 122: flow.v1.Event
-	(*Arguments)(nil),             // 123: flow.v1.Arguments
-	(*Awaited)(nil),               // 124: flow.v1.Awaited
-	(*Object)(nil),                // 125: flow.v1.Object
-	(Kind)(0),                     // 126: flow.v1.Kind
-	(*Processor)(nil),             // 127: flow.v1.Processor
-	(*Function)(nil),              // 128: flow.v1.Function
-	(*SinkProgress)(nil),          // 129: flow.v1.SinkProgress
-	(*Audited)(nil),               // 130: flow.v1.Audited
+	(*CheckClosingRequest)(nil),   // 89: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),  // 90: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),               // 91: flow.v1.Visitor
+	(*ClosingNote)(nil),           // 92: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),      // 93: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),     // 94: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),         // 95: flow.v1.RotateRequest
+	(*RotateResponse)(nil),        // 96: flow.v1.RotateResponse
+	(*InviteRequest)(nil),         // 97: flow.v1.InviteRequest
+	(*Invitation)(nil),            // 98: flow.v1.Invitation
+	(*JoinRequest)(nil),           // 99: flow.v1.JoinRequest
+	(*JoinResponse)(nil),          // 100: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),      // 101: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),     // 102: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),             // 103: flow.v1.NodeSlots
+	(*SlotInfo)(nil),              // 104: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),     // 105: flow.v1.GetHistoryRequest
+	(*History)(nil),               // 106: flow.v1.History
+	(*Minute)(nil),                // 107: flow.v1.Minute
+	(*ExportRequest)(nil),         // 108: flow.v1.ExportRequest
+	(*ExportResponse)(nil),        // 109: flow.v1.ExportResponse
+	(*Seen)(nil),                  // 110: flow.v1.Seen
+	(*ComposeRequest)(nil),        // 111: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),           // 112: flow.v1.ComposePlan
+	(*ComposeChange)(nil),         // 113: flow.v1.ComposeChange
+	(*ComposeValue)(nil),          // 114: flow.v1.ComposeValue
+	(*SelectRequest)(nil),         // 115: flow.v1.SelectRequest
+	(*SelectResponse)(nil),        // 116: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),       // 117: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),      // 118: flow.v1.DescribeResponse
+	(*TableInfo)(nil),             // 119: flow.v1.TableInfo
+	(*ColumnInfo)(nil),            // 120: flow.v1.ColumnInfo
+	nil,                           // 121: flow.v1.RunRequest.NamedEntry
+	nil,                           // 122: flow.v1.PatchDeadRequest.SetEntry
+	(*ErrorInfo)(nil),             // 123: flow.v1.ErrorInfo
+	(*Arrival)(nil),               // 124: flow.v1.Arrival
+	(*Failure)(nil),               // 125: flow.v1.Failure
+	(*Event)(nil),                 // 126: flow.v1.Event
+	(*Arguments)(nil),             // 127: flow.v1.Arguments
+	(*Awaited)(nil),               // 128: flow.v1.Awaited
+	(*Object)(nil),                // 129: flow.v1.Object
+	(Kind)(0),                     // 130: flow.v1.Kind
+	(*Processor)(nil),             // 131: flow.v1.Processor
+	(*Function)(nil),              // 132: flow.v1.Function
+	(*SinkProgress)(nil),          // 133: flow.v1.SinkProgress
+	(*Audited)(nil),               // 134: flow.v1.Audited
 }
 var file_messages_api_proto_depIdxs = []int32{
-	117, // 0: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	121, // 0: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
 	3,   // 1: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
 	3,   // 2: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	10,  // 3: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
@@ -9311,200 +9628,205 @@ var file_messages_api_proto_depIdxs = []int32{
 	4,   // 5: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	11,  // 6: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	23,  // 7: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	119, // 8: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	123, // 8: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	12,  // 9: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	14,  // 10: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	120, // 11: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	124, // 11: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	23,  // 12: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	3,   // 13: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	22,  // 14: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	119, // 15: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	121, // 16: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	122, // 17: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	123, // 18: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	123, // 15: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	125, // 16: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	126, // 17: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	127, // 18: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	3,   // 19: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	124, // 20: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	128, // 20: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
 	24,  // 21: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
 	27,  // 22: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	23,  // 23: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	118, // 24: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	122, // 24: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	32,  // 25: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	119, // 26: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	123, // 26: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	35,  // 27: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	119, // 28: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	123, // 28: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	3,   // 29: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	39,  // 30: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	23,  // 31: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
 	3,   // 32: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
 	23,  // 33: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	125, // 34: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	126, // 35: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	125, // 36: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	126, // 37: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	126, // 38: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	129, // 34: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	130, // 35: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	129, // 36: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	130, // 37: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	130, // 38: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	3,   // 39: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	125, // 40: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	129, // 40: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	3,   // 41: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	125, // 42: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	125, // 43: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	129, // 42: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	129, // 43: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	13,  // 44: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	126, // 45: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	130, // 45: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	3,   // 46: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	125, // 47: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	129, // 47: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	3,   // 48: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	127, // 49: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	128, // 50: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	131, // 49: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	132, // 50: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	55,  // 51: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
 	58,  // 52: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	60,  // 53: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	59,  // 54: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
 	65,  // 55: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	14,  // 56: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	125, // 57: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	129, // 57: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
 	63,  // 58: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	129, // 59: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	133, // 59: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
 	23,  // 60: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
 	70,  // 61: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
 	73,  // 62: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
 	73,  // 63: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
 	23,  // 64: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
 	3,   // 65: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	126, // 66: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	130, // 67: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	99,  // 68: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	100, // 69: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	103, // 70: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	106, // 71: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	3,   // 72: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	126, // 73: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	106, // 74: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	109, // 75: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	3,   // 76: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	126, // 77: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	110, // 78: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	115, // 79: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	116, // 80: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	4,   // 81: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	4,   // 82: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	6,   // 83: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	8,   // 84: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	11,  // 85: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	15,  // 86: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	16,  // 87: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	18,  // 88: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	38,  // 89: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	41,  // 90: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	19,  // 91: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	20,  // 92: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	25,  // 93: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	28,  // 94: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	29,  // 95: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	30,  // 96: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	33,  // 97: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	36,  // 98: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	64,  // 99: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	66,  // 100: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	68,  // 101: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	71,  // 102: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	43,  // 103: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	44,  // 104: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	45,  // 105: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	46,  // 106: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	48,  // 107: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	46,  // 108: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	50,  // 109: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	51,  // 110: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	53,  // 111: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	56,  // 112: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	61,  // 113: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	97,  // 114: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	101, // 115: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	74,  // 116: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	76,  // 117: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	77,  // 118: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	78,  // 119: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	79,  // 120: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	80,  // 121: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	82,  // 122: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	84,  // 123: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	86,  // 124: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	87,  // 125: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	93,  // 126: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	95,  // 127: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	89,  // 128: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	91,  // 129: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	0,   // 130: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	1,   // 131: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	1,   // 132: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	2,   // 133: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	111, // 134: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	113, // 135: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	104, // 136: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	107, // 137: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	107, // 138: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	23,  // 139: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	5,   // 140: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	7,   // 141: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	9,   // 142: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	12,  // 143: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	23,  // 144: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	17,  // 145: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	23,  // 146: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	40,  // 147: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	42,  // 148: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	23,  // 149: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	21,  // 150: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	26,  // 151: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	27,  // 152: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	27,  // 153: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	31,  // 154: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	34,  // 155: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	37,  // 156: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	65,  // 157: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	67,  // 158: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	69,  // 159: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	72,  // 160: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	47,  // 161: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	47,  // 162: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	47,  // 163: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	47,  // 164: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	49,  // 165: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	47,  // 166: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	47,  // 167: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	52,  // 168: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	54,  // 169: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	57,  // 170: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	62,  // 171: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	98,  // 172: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	102, // 173: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	75,  // 174: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	47,  // 175: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	47,  // 176: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	47,  // 177: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	47,  // 178: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	81,  // 179: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	83,  // 180: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	85,  // 181: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	81,  // 182: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	88,  // 183: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	94,  // 184: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	96,  // 185: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	90,  // 186: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	92,  // 187: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	5,   // 188: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	23,  // 189: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	23,  // 190: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	23,  // 191: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	112, // 192: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	114, // 193: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	105, // 194: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	108, // 195: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	108, // 196: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	139, // [139:197] is the sub-list for method output_type
-	81,  // [81:139] is the sub-list for method input_type
-	81,  // [81:81] is the sub-list for extension type_name
-	81,  // [81:81] is the sub-list for extension extendee
-	0,   // [0:81] is the sub-list for field type_name
+	91,  // 66: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	92,  // 67: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	92,  // 68: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	130, // 69: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	134, // 70: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	103, // 71: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	104, // 72: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	107, // 73: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	110, // 74: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	3,   // 75: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	130, // 76: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	110, // 77: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	113, // 78: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	3,   // 79: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	130, // 80: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	114, // 81: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	119, // 82: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	120, // 83: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	4,   // 84: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	4,   // 85: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	6,   // 86: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	8,   // 87: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	11,  // 88: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	15,  // 89: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	16,  // 90: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	18,  // 91: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	38,  // 92: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	41,  // 93: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	19,  // 94: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	20,  // 95: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	25,  // 96: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	28,  // 97: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	29,  // 98: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	30,  // 99: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	33,  // 100: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	36,  // 101: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	64,  // 102: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	66,  // 103: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	68,  // 104: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	71,  // 105: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	43,  // 106: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	44,  // 107: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	45,  // 108: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	46,  // 109: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	48,  // 110: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	46,  // 111: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	50,  // 112: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	51,  // 113: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	53,  // 114: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	56,  // 115: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	61,  // 116: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	101, // 117: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	105, // 118: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	74,  // 119: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	76,  // 120: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	77,  // 121: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	78,  // 122: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	79,  // 123: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	80,  // 124: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	82,  // 125: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	84,  // 126: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	86,  // 127: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	87,  // 128: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	97,  // 129: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	99,  // 130: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	93,  // 131: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	95,  // 132: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	89,  // 133: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	0,   // 134: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	1,   // 135: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	1,   // 136: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	2,   // 137: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	115, // 138: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	117, // 139: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	108, // 140: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	111, // 141: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	111, // 142: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	23,  // 143: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	5,   // 144: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	7,   // 145: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	9,   // 146: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	12,  // 147: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	23,  // 148: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	17,  // 149: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	23,  // 150: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	40,  // 151: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	42,  // 152: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	23,  // 153: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	21,  // 154: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	26,  // 155: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	27,  // 156: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	27,  // 157: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	31,  // 158: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	34,  // 159: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	37,  // 160: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	65,  // 161: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	67,  // 162: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	69,  // 163: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	72,  // 164: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	47,  // 165: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	47,  // 166: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	47,  // 167: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	47,  // 168: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	49,  // 169: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	47,  // 170: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	47,  // 171: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	52,  // 172: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	54,  // 173: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	57,  // 174: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	62,  // 175: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	102, // 176: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	106, // 177: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	75,  // 178: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	47,  // 179: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	47,  // 180: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	47,  // 181: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	47,  // 182: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	81,  // 183: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	83,  // 184: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	85,  // 185: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	81,  // 186: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	88,  // 187: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	98,  // 188: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	100, // 189: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	94,  // 190: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	96,  // 191: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	90,  // 192: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	5,   // 193: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	23,  // 194: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	23,  // 195: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	23,  // 196: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	116, // 197: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	118, // 198: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	109, // 199: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	112, // 200: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	112, // 201: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	143, // [143:202] is the sub-list for method output_type
+	84,  // [84:143] is the sub-list for method input_type
+	84,  // [84:84] is the sub-list for extension type_name
+	84,  // [84:84] is the sub-list for extension extendee
+	0,   // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -9525,7 +9847,7 @@ func file_messages_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   119,
+			NumMessages:   123,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

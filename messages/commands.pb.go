@@ -5988,6 +5988,7 @@ type By struct {
 	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`  // where they asked from
 	Node          string                 `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`        // name of the node that they asked
 	Limited       bool                   `protobuf:"varint,5,opt,name=limited,proto3" json:"limited,omitempty"` // they may not do everything
+	Checked       uint64                 `protobuf:"varint,6,opt,name=checked,proto3" json:"checked,omitempty"` // index of the last change of rights that the node knew when it allowed this; 0: no token was checked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6055,6 +6056,13 @@ func (x *By) GetLimited() bool {
 		return x.Limited
 	}
 	return false
+}
+
+func (x *By) GetChecked() uint64 {
+	if x != nil {
+		return x.Checked
+	}
+	return 0
 }
 
 // Function is what reading a module's syntax tree gives of one public function.
@@ -8625,13 +8633,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06Create\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12/\n" +
 	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bh\x10\x02\x18\x01 \x01\"v\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bh\x10\x02\x18\x01 \x01\"\x90\x01\n" +
 	"\x02By\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04node\x18\x04 \x01(\tR\x04node\x12\x18\n" +
-	"\alimited\x18\x05 \x01(\bR\alimited\"\xa6\x01\n" +
+	"\alimited\x18\x05 \x01(\bR\alimited\x12\x18\n" +
+	"\achecked\x18\x06 \x01(\x04R\achecked\"\xa6\x01\n" +
 	"\bFunction\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03doc\x18\x02 \x01(\tR\x03doc\x12\x16\n" +

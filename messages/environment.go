@@ -14,6 +14,9 @@ type Environment struct {
 	Overrides   []*Override
 	Secrets     []string          // of the processor: VARIABLE=NAME
 	Variables   map[string]string // their values, for a worker that starts
+	SecretFiles []string          // of the processor: VARIABLE=NAME
+	Files       map[string]string // their values, by the variable that is to have each file's path
+	Closed      bool              // the network is: the worker leaves no core dump, and ends before the node when memory runs out
 	Notes       []string          // what a checkout on a developer's machine would have, and this one lacks
 
 	Functions []*Function       // of the module, where its language does not tell them when it runs

@@ -36,6 +36,7 @@ package messages
 //	   members: a workflow that was cancelled as a member of a list is told with its path and call
 //	6  types: arguments keep the types that their functions declare
 //	   schedulers: there are several, and slots are placed by scheduler, memory and preferred node
+//	   accounts: processors have privileges and secret files, the network lists repositories, and tokens in use last
 const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -129,3 +130,7 @@ const LevelTypes = 6
 
 // LevelSchedulers is the level from which on people add schedulers, and slots are placed by scheduler, memory and preferred node.
 const LevelSchedulers = 6
+
+// LevelAccounts is the level from which on processors have privileges and secret files, the network has a list of
+// repositories, and the end of a token moves on while it is used.
+const LevelAccounts = 6

@@ -819,6 +819,8 @@ type Processor struct {
 	Scheduler        string                 `protobuf:"bytes,100,opt,name=scheduler,proto3" json:"scheduler,omitempty"`                                 // name of the scheduler on whose nodes it runs; empty: default
 	Strategy         string                 `protobuf:"bytes,101,opt,name=strategy,proto3" json:"strategy,omitempty"`                                   // BALANCED or EFFICIENT; empty: its scheduler's
 	Prefer           string                 `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`                                       // name of the node that gets its slots first; empty: none
+	Privileges       []string               `protobuf:"bytes,110,rep,name=privileges,proto3" json:"privileges,omitempty"`                               // of its functions, as a user's; none: they may run what its owner may run
+	SecretFiles      []string               `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`          // secrets that its workers have as files, each with its path in a variable: VARIABLE=NAME
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1222,6 +1224,20 @@ func (x *Processor) GetPrefer() string {
 		return x.Prefer
 	}
 	return ""
+}
+
+func (x *Processor) GetPrivileges() []string {
+	if x != nil {
+		return x.Privileges
+	}
+	return nil
+}
+
+func (x *Processor) GetSecretFiles() []string {
+	if x != nil {
+		return x.SecretFiles
+	}
+	return nil
 }
 
 // Code is what a processor runs, and what its environment is made of.
@@ -2511,6 +2527,7 @@ type User struct {
 	NotBefore     int64                  `protobuf:"varint,6,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`         // microseconds since 1970, UTC, from the log: tokens made earlier are dead
 	Service       bool                   `protobuf:"varint,7,opt,name=service,proto3" json:"service,omitempty"`                              // a program: it has tokens and no password
 	Password      string                 `protobuf:"bytes,8,opt,name=password,proto3" json:"password,omitempty"`                             // in requests alone: a node keeps its hash
+	Inherits      bool                   `protobuf:"varint,9,opt,name=inherits,proto3" json:"inherits,omitempty"`                            // also owns what had this owner before the user was added
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2601,6 +2618,13 @@ func (x *User) GetPassword() string {
 	return ""
 }
 
+func (x *User) GetInherits() bool {
+	if x != nil {
+		return x.Inherits
+	}
+	return false
+}
+
 type Role struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Privileges    []string               `protobuf:"bytes,1,rep,name=privileges,proto3" json:"privileges,omitempty"` // as a user's
@@ -2653,6 +2677,7 @@ type Token struct {
 	Ends          int64                  `protobuf:"varint,3,opt,name=ends,proto3" json:"ends,omitempty"`            // microseconds since 1970, UTC; 0: never
 	Privileges    []string               `protobuf:"bytes,4,rep,name=privileges,proto3" json:"privileges,omitempty"` // what it is good for, of what its user may do; none: all of it
 	Description   string                 `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
+	Sliding       bool                   `protobuf:"varint,6,opt,name=sliding,proto3" json:"sliding,omitempty"` // its end moves on while it is used
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2720,6 +2745,13 @@ func (x *Token) GetDescription() string {
 		return x.Description
 	}
 	return ""
+}
+
+func (x *Token) GetSliding() bool {
+	if x != nil {
+		return x.Sliding
+	}
+	return false
 }
 
 // Secret is a value that functions get and nobody is shown.
@@ -3266,6 +3298,7 @@ type Network struct {
 	FormerIds     []string               `protobuf:"bytes,58,rep,name=former_ids,json=formerIds,proto3" json:"former_ids,omitempty"`           // of the networks that it goes on from, by backups; the oldest first
 	Access        string                 `protobuf:"bytes,60,opt,name=access,proto3" json:"access,omitempty"`                                  // open: everybody may do everything; closed: what they have the rights for; empty: open
 	Apart         bool                   `protobuf:"varint,61,opt,name=apart,proto3" json:"apart,omitempty"`                                   // processors get apart when somebody who is no admin changes their code
+	Repositories  []*Repository          `protobuf:"bytes,100,rep,name=repositories,proto3" json:"repositories,omitempty"`                     // where code may come from, and where not; none: anywhere
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3384,7 +3417,83 @@ func (x *Network) GetApart() bool {
 	return false
 }
 
+func (x *Network) GetRepositories() []*Repository {
+	if x != nil {
+		return x.Repositories
+	}
+	return nil
+}
+
 // Scheduler is a named part of the network: its processors run on its nodes, and on no others.
+// Repository allows or denies the git repositories whose address fits a pattern.
+type Repository struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pattern       string                 `protobuf:"bytes,1,opt,name=pattern,proto3" json:"pattern,omitempty"` // an address or a path, in which * stands for any text
+	Deny          bool                   `protobuf:"varint,2,opt,name=deny,proto3" json:"deny,omitempty"`
+	Secret        string                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`                  // name of the credentials: NAME:TOKEN or a token for https, a private key for ssh; empty: none
+	HostKey       string                 `protobuf:"bytes,4,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"` // the ssh server's public keys, as ssh-keyscan prints them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Repository) Reset() {
+	*x = Repository{}
+	mi := &file_messages_model_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Repository) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Repository) ProtoMessage() {}
+
+func (x *Repository) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Repository.ProtoReflect.Descriptor instead.
+func (*Repository) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Repository) GetPattern() string {
+	if x != nil {
+		return x.Pattern
+	}
+	return ""
+}
+
+func (x *Repository) GetDeny() bool {
+	if x != nil {
+		return x.Deny
+	}
+	return false
+}
+
+func (x *Repository) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
+}
+
+func (x *Repository) GetHostKey() string {
+	if x != nil {
+		return x.HostKey
+	}
+	return ""
+}
+
 type Scheduler struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Strategy      string                 `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"` // BALANCED or EFFICIENT
@@ -3394,7 +3503,7 @@ type Scheduler struct {
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3406,7 +3515,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3419,7 +3528,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -3442,7 +3551,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3563,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3576,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -3559,7 +3668,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xd3\x0e\n" +
+	"\"\xa2\x0f\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -3618,7 +3727,11 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x05apart\x18R \x01(\bB\x04\x98\xb5\x18\x01R\x05apart\x12\"\n" +
 	"\tscheduler\x18d \x01(\tB\x04\x98\xb5\x18\x01R\tscheduler\x12 \n" +
 	"\bstrategy\x18e \x01(\tB\x04\x98\xb5\x18\x01R\bstrategy\x12\x1c\n" +
-	"\x06prefer\x18f \x01(\tB\x04\x98\xb5\x18\x01R\x06preferB\t\n" +
+	"\x06prefer\x18f \x01(\tB\x04\x98\xb5\x18\x01R\x06prefer\x12$\n" +
+	"\n" +
+	"privileges\x18n \x03(\tB\x04\x98\xb5\x18\x01R\n" +
+	"privileges\x12'\n" +
+	"\fsecret_files\x18o \x03(\tB\x04\x98\xb5\x18\x01R\vsecretFilesB\t\n" +
 	"\a_weightB\a\n" +
 	"\x05_idle\"\xfb\x01\n" +
 	"\x04Code\x12\x18\n" +
@@ -3766,7 +3879,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\fnext_message\x18\b \x01(\tR\vnextMessage\x12\x18\n" +
 	"\aunbuilt\x18\t \x01(\bR\aunbuilt\x12\x12\n" +
 	"\x04kept\x18\n" +
-	" \x01(\x05R\x04kept\"\x8a\x02\n" +
+	" \x01(\x05R\x04kept\"\xa6\x02\n" +
 	"\x04User\x12\x1a\n" +
 	"\x05email\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05email\x12)\n" +
 	"\rpassword_hash\x18\x02 \x01(\fB\x04\x98\xb5\x18\x01R\fpasswordHash\x12$\n" +
@@ -3778,19 +3891,21 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x06 \x01(\x03B\x04\x98\xb5\x18\x01R\tnotBefore\x12\x18\n" +
 	"\aservice\x18\a \x01(\bR\aservice\x12\x1a\n" +
-	"\bpassword\x18\b \x01(\tR\bpassword\",\n" +
+	"\bpassword\x18\b \x01(\tR\bpassword\x12\x1a\n" +
+	"\binherits\x18\t \x01(\bR\binherits\",\n" +
 	"\x04Role\x12$\n" +
 	"\n" +
 	"privileges\x18\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
-	"privileges\"\x85\x01\n" +
+	"privileges\"\xa5\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
-	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x12\n" +
-	"\x04ends\x18\x03 \x01(\x03R\x04ends\x12\x1e\n" +
+	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x18\n" +
+	"\x04ends\x18\x03 \x01(\x03B\x04\x98\xb5\x18\x01R\x04ends\x12\x1e\n" +
 	"\n" +
 	"privileges\x18\x04 \x03(\tR\n" +
 	"privileges\x12 \n" +
-	"\vdescription\x18\x05 \x01(\tR\vdescription\"}\n" +
+	"\vdescription\x18\x05 \x01(\tR\vdescription\x12\x18\n" +
+	"\asliding\x18\x06 \x01(\bR\asliding\"}\n" +
 	"\x06Secret\x12\x1c\n" +
 	"\x06sealed\x18\x01 \x01(\fB\x04\x98\xb5\x18\x01R\x06sealed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12&\n" +
@@ -3841,7 +3956,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04name\x18\n" +
 	" \x01(\tR\x04name\x12\x16\n" +
 	"\x06behind\x18\v \x01(\x03R\x06behind\x12\x14\n" +
-	"\x05since\x18\f \x01(\x03R\x05since\"\x93\x03\n" +
+	"\x05since\x18\f \x01(\x03R\x05since\"\xd2\x03\n" +
 	"\aNetwork\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x1e\n" +
@@ -3860,7 +3975,14 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"former_ids\x18: \x03(\tR\tformerIds\x12\x1c\n" +
 	"\x06access\x18< \x01(\tB\x04\x98\xb5\x18\x01R\x06access\x12\x1a\n" +
-	"\x05apart\x18= \x01(\bB\x04\x98\xb5\x18\x01R\x05apart\"-\n" +
+	"\x05apart\x18= \x01(\bB\x04\x98\xb5\x18\x01R\x05apart\x12=\n" +
+	"\frepositories\x18d \x03(\v2\x13.flow.v1.RepositoryB\x04\x98\xb5\x18\x01R\frepositories\"m\n" +
+	"\n" +
+	"Repository\x12\x18\n" +
+	"\apattern\x18\x01 \x01(\tR\apattern\x12\x12\n" +
+	"\x04deny\x18\x02 \x01(\bR\x04deny\x12\x16\n" +
+	"\x06secret\x18\x03 \x01(\tR\x06secret\x12\x19\n" +
+	"\bhost_key\x18\x04 \x01(\tR\ahostKey\"-\n" +
 	"\tScheduler\x12 \n" +
 	"\bstrategy\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\bstrategy\"j\n" +
 	"\fStatusChange\x12\x16\n" +
@@ -3912,7 +4034,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),            // 0: flow.v1.Kind
 	(ArgumentKind)(0),    // 1: flow.v1.ArgumentKind
@@ -3938,8 +4060,9 @@ var file_messages_model_proto_goTypes = []any{
 	(*Sink)(nil),         // 21: flow.v1.Sink
 	(*SinkProgress)(nil), // 22: flow.v1.SinkProgress
 	(*Network)(nil),      // 23: flow.v1.Network
-	(*Scheduler)(nil),    // 24: flow.v1.Scheduler
-	(*StatusChange)(nil), // 25: flow.v1.StatusChange
+	(*Repository)(nil),   // 24: flow.v1.Repository
+	(*Scheduler)(nil),    // 25: flow.v1.Scheduler
+	(*StatusChange)(nil), // 26: flow.v1.StatusChange
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
@@ -3957,7 +4080,7 @@ var file_messages_model_proto_depIdxs = []int32{
 	16, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
 	20, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
 	23, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	24, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	25, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
 	17, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
 	18, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
 	21, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
@@ -3967,11 +4090,12 @@ var file_messages_model_proto_depIdxs = []int32{
 	1,  // 22: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
 	0,  // 23: flow.v1.Audited.kind:type_name -> flow.v1.Kind
 	22, // 24: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	24, // 25: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_messages_model_proto_init() }
@@ -4008,7 +4132,7 @@ func file_messages_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -54,6 +54,10 @@ func (c *change) noteAccess(old, fresh *messages.Object) {
 		if old.GetNetwork().GetAccess() == fresh.GetNetwork().GetAccess() {
 			return
 		}
+	case messages.Kind_KIND_PROCESSOR:
+		if sameAccounts(old.GetProcessor(), fresh.GetProcessor()) || FeatureLevel(c) < messages.LevelAccounts {
+			return
+		}
 	default:
 		return
 	}

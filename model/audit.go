@@ -43,7 +43,7 @@ func (c *change) audit(by *messages.By, m proto.Message) {
 		}
 		r.Verb, r.Kind, r.Name = "add", m.GetObject().GetKind(), m.GetObject().GetName()
 	case *messages.Update:
-		if o.GetVersion() != c.index {
+		if o.GetVersion() != c.index || m.Kind == messages.Kind_KIND_TOKEN && by == nil { // a token that was used is nobody's change
 			return
 		}
 		r.Verb, r.Kind, r.Name, r.Fields = "update", m.Kind, m.Name, fieldsOf(m)

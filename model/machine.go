@@ -91,6 +91,9 @@ func (c *change) apply(m proto.Message) (refusal *messages.Error, known bool) {
 	if refusal := c.keepsAdmin(m); refusal != nil {
 		return refusal, true
 	}
+	if refusal := c.stillAllowed(m); refusal != nil {
+		return refusal, true
+	}
 	return handle(), true
 }
 

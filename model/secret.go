@@ -50,14 +50,16 @@ func KnowsSecrets(view kv.View, op, name string) *messages.Error {
 // secrets that are not there. Below LevelSecrets they mean nothing, as to nodes of before.
 func (c *change) checkSecrets(op string, o *messages.Object) *messages.Error {
 	p := o.GetProcessor()
-	if len(p.Secrets) == 0 || FeatureLevel(c) < messages.LevelSecrets {
+	files := secretFiles(c, o)
+	both := slices.Concat(p.Secrets, files)
+	if len(both) == 0 || FeatureLevel(c) < messages.LevelSecrets {
 		return nil
 	}
-	if len(p.Secrets) > messages.MaxSecrets {
-		return messages.Errorf(messages.Exhausted, op, o.Name, "it has %d secrets, and %d are the most", len(p.Secrets), messages.MaxSecrets)
+	if len(both) > messages.MaxSecrets {
+		return messages.Errorf(messages.Exhausted, op, o.Name, "it has %d secrets, and %d are the most", len(both), messages.MaxSecrets)
 	}
 	seen := map[string]bool{}
-	for i, text := range p.Secrets {
+	for i, text := range both {
 		variable, name, two := strings.Cut(text, "=")
 		if !two {
 			name = variable
@@ -74,9 +76,26 @@ func (c *change) checkSecrets(op string, o *messages.Object) *messages.Error {
 			return messages.Errorf(messages.Invalid, op, o.Name, "variable %s has two secrets", variable)
 		}
 		seen[variable] = true
-		p.Secrets[i] = variable + "=" + name
+		both[i] = variable + "=" + name
+	}
+	copy(files, both[copy(p.Secrets, both):])
+	return nil
+}
+
+// secretFiles gives the secrets that a processor has as files. Below LevelAccounts they mean nothing.
+func secretFiles(view kv.View, o *messages.Object) []string {
+	if files := o.GetProcessor().GetSecretFiles(); len(files) > 0 && FeatureLevel(view) >= messages.LevelAccounts {
+		return files
 	}
 	return nil
+}
+
+// SecretsOf gives the names of the secrets that a processor has, in variables or as files.
+func SecretsOf(view kv.View, o *messages.Object) (names []string) {
+	for _, text := range slices.Concat(o.GetProcessor().GetSecrets(), secretFiles(view, o)) {
+		names = append(names, SecretIn(text))
+	}
+	return names
 }
 
 // renewSecret has the processors that use a secret replace their workers.
@@ -96,7 +115,7 @@ func (c *change) keepsValue(old, fresh *messages.Object) bool {
 // usersOf gives the processors that have a secret.
 func usersOf(view kv.View, secret string) []*messages.Object {
 	return slices.DeleteFunc(all(view, messages.Kind_KIND_PROCESSOR), func(o *messages.Object) bool {
-		return !slices.ContainsFunc(o.GetProcessor().Secrets, func(text string) bool { return SecretIn(text) == secret })
+		return !slices.Contains(SecretsOf(view, o), secret)
 	})
 }
 
@@ -132,9 +151,16 @@ func (c *change) deleteSecret(op string, o *messages.Object, force bool) *messag
 		return messages.Errorf(messages.Conflict, op, o.Name, "sinks need it: %s", listed(sinks)).
 			WithHint("name another with flowcli update sink, or use --force and let them fail")
 	}
+	if patterns := repositoriesWith(c, o.Name); len(patterns) > 0 {
+		return messages.Errorf(messages.Conflict, op, o.Name, "repositories are read with it: %s", listed(patterns)).
+			WithHint("add them again without it, or take them off the list: flowcli delete repository '%s'", patterns[0])
+	}
 	for _, user := range users {
 		p := user.GetProcessor()
 		p.Secrets = slices.DeleteFunc(p.Secrets, func(text string) bool { return SecretIn(text) == o.Name })
+		if files := secretFiles(c, user); files != nil {
+			p.SecretFiles = slices.DeleteFunc(files, func(text string) bool { return SecretIn(text) == o.Name })
+		}
 		p.SecretsChanged = c.index
 		c.save(user)
 	}

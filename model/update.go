@@ -109,6 +109,9 @@ func setFields(op string, o *messages.Object, m *messages.Update) *messages.Erro
 
 // checkUpdate refuses what an object may not become.
 func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) *messages.Error {
+	if refusal := c.checkAccountFields(op, o, m); refusal != nil {
+		return refusal
+	}
 	switch o.Kind {
 	case messages.Kind_KIND_QUEUE:
 		return c.checkQueue(op, o)

@@ -196,6 +196,9 @@ func (s *Service) Reached(ctx context.Context, op string, id messages.CallID, un
 	if errors.Is(err, messages.NotFound) || err != nil && rpc.TimedOut(ctx, bounded) {
 		return nil, unknown
 	}
+	if refusal := s.AllowRepeated(ctx, id); refusal != nil { // it may have waited for another's call with its key
+		return nil, refusal
+	}
 	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
 }
 

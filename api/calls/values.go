@@ -9,10 +9,20 @@ import (
 
 // DescribeEnd is the end of a call that was sent just now.
 func (s *Service) DescribeEnd(ctx context.Context, answer *messages.CallResponse) (*messages.CallInfo, error) {
+	if answer.Duplicate {
+		if err := s.AllowRepeated(ctx, messages.CallIDFrom(answer.Call.Id)); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.fetch(ctx, ctx, answer.Call); err != nil {
 		return nil, err
 	}
 	return EndInfo(answer), nil
+}
+
+// AllowRepeated says why whoever sent a key again may not hear of the call that has it; nil: they may.
+func (s *Service) AllowRepeated(ctx context.Context, id messages.CallID) error {
+	return s.guard.AllowRepeated(ctx, id)
 }
 
 // Describe is a call as people see it, large values included.

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -45,7 +46,18 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 	if s := object.GetSecret(); s != nil {
 		return g.sealSecret(ctx, op, name, s, fields)
 	}
+	for _, r := range object.GetNetwork().GetRepositories() {
+		if refusal := model.CheckRepository(r); refusal != nil {
+			return refusal
+		}
+	}
+	if object.GetNetwork().GetAccess() == model.Closed && slices.Contains(fields, "network.access") && !g.closed(g.now()) {
+		return g.PrepareClosing(ctx)
+	}
 	if p := object.GetProcessor(); p != nil {
+		if err := cmp.Or(normal(op, name, p.Privileges), g.knowsAccounts(ctx, p)); err != nil {
+			return err
+		}
 		address, err := g.SealAddress(ctx, p.Gitrepo)
 		if err != nil {
 			return err
@@ -58,6 +70,9 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 	user, role := object.GetUser(), object.GetRole()
 	if user == nil && role == nil {
 		return nil
+	}
+	if user.GetInherits() && op == "add" && g.restricted(ctx) != nil {
+		return messages.Errorf(messages.Denied, op, "user "+name, "only admins add a user who owns what was there before").WithHint("leave inherits out")
 	}
 	for _, texts := range [][]string{user.GetPrivileges(), user.GetRevoked(), role.GetPrivileges()} {
 		if err := normal(op, name, texts); err != nil {
@@ -142,12 +157,18 @@ func (g *Guard) gives(ctx context.Context, op, name string, object *messages.Obj
 	if own && len(who.Only) > 0 && object.GetUser().GetPassword() != "" {
 		return messages.Errorf(messages.Denied, op, "user "+name, "the token is good for less than the password would be").WithHint("log in first: flowcli login")
 	}
+	return cmp.Or(err, who.covers(op, name, given))
+}
+
+// covers refuses grants that somebody does not have themselves.
+func (who *identity) covers(op, name string, given []access.Grant) error {
 	for _, grant := range given {
-		if err == nil && !who.Within(grant) {
-			return messages.Errorf(messages.Denied, op, name, "%s does not have %s, and gives nobody more than they have themselves", who.Name, grant)
+		if !who.Within(grant) {
+			return messages.Errorf(messages.Denied, op, name, "%s does not have %s, and gives nobody more than they have themselves", who.Name, grant).
+				WithHint("%s", who.giveHint(grant.Right, strings.Fields(grant.On)))
 		}
 	}
-	return err
+	return nil
 }
 
 // without gives those of some grants that are not among others.

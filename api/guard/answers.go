@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"math"
+	"strings"
 
 	"github.com/elasticcode/flow/access"
 	"github.com/elasticcode/flow/kv"
@@ -11,8 +12,8 @@ import (
 )
 
 // AllowAnswer says why the function of a call may not answer with a workflow; nil: it may. Whoever
-// the call belongs to must have the right to run all that is in it, and so must whoever the code
-// belongs to: else one would do by the other what only the other may.
+// the call belongs to must have the right to run all that is in it, and so must the account of
+// the code: else one would do by the other what only the other may.
 func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages.RunRequest) error {
 	p := g.now()
 	if !g.closed(p) {
@@ -25,8 +26,16 @@ func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages
 	var both []*identity
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		both = []*identity{p.account(view, info.Owner, info.Received)}
-		if code := codeOf(view, info.Socket); code != nil && code.Owner != info.Owner {
-			both = append(both, p.account(view, code.Owner, code.Created))
+		if name, ok := strings.CutPrefix(info.Owner, functionsOf); ok {
+			if sender, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name); ok && sender.Created <= info.Received {
+				both[0] = p.functions(view, sender)
+			}
+		}
+		if code := codeOf(view, info.Socket); code != nil {
+			both = append(both, p.functions(view, code))
+			if info.Owner == accountOf(callerOf, code, "").Name { // the password is for running this code, whatever it does
+				both = both[1:]
+			}
 		}
 		return nil
 	})
@@ -52,9 +61,9 @@ func codeOf(view kv.View, socket string) *messages.Object {
 // everything, and need not be known by the network otherwise.
 func (p *policy) account(view kv.View, name string, made int64) *identity {
 	who := &identity{User: access.User{Name: name}, since: math.MaxInt64}
-	if u := p.users[name]; u != nil && u.object.Created <= made {
+	if u := p.users[name]; u != nil && u.identity().since <= made {
 		if u.object.Enabled {
-			who = &identity{User: u.User, since: u.object.Created}
+			who = u.identity()
 		}
 	} else if nodes, _ := model.List(view, messages.Kind_KIND_NODE, model.Filter{Owner: name}, "", 1); name != "" && len(nodes) > 0 {
 		who.Grants = []access.Grant{{Right: access.All}}

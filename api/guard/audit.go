@@ -3,7 +3,6 @@ package guard
 import (
 	"context"
 	"encoding/base64"
-	"net"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -26,13 +25,13 @@ func (g *Guard) noteBy(ctx context.Context, request connect.AnyRequest) context.
 	if strings.HasPrefix(request.Spec().Procedure, changesNothing) {
 		return ctx
 	}
-	by := &messages.By{Address: request.Peer().Addr}
-	if host, _, err := net.SplitHostPort(by.Address); err == nil {
-		by.Address = host
-	}
+	by := &messages.By{Address: hostOf(request.Peer().Addr)}
 	by.User, _ = rpc.Owner("", request.Header()) // a name that cannot be one is refused where it counts
 	if c := known(ctx); c != nil && c.token != "" {
 		by.Token, _ = splitToken(c.token)
+		if f := c.found.Load(); f != nil && f.who.token != nil {
+			by.Checked = f.by.version
+		}
 	}
 	by.Limited = g.restricted(ctx) != nil
 	if g.config.Name != nil {
@@ -48,7 +47,7 @@ func as(ctx context.Context, user string) context.Context {
 		return ctx
 	}
 	by = proto.CloneOf(by)
-	by.User = user
+	by.User, by.Checked = user, 0
 	return context.WithValue(ctx, byKey{}, by)
 }
 

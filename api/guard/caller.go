@@ -20,7 +20,12 @@ import (
 
 // caller is who sent a request, as they showed it.
 type caller struct {
-	token string // flow_ID_SECRET; empty: known by the operating system
+	token   string           // flow_ID_SECRET; empty: known by a password, or by the operating system
+	local   bool             // with a worker's token: it comes from the user that the node runs as
+	from    *origin          // nil: the context of the request says it
+	opened  *messages.Object // the processor whose password they showed; nil: none
+	refused error            // why the password that they showed does not count
+
 	asked atomic.Pointer[asked]
 	found atomic.Pointer[found]
 }
@@ -40,8 +45,10 @@ type asked struct {
 // identity is somebody that a caller was found to be.
 type identity struct {
 	access.User
-	since int64            // microseconds since 1970, UTC: what was made earlier belongs to somebody else of that name
-	token *messages.Object // nil: known by the operating system
+	since  int64            // microseconds since 1970, UTC: what was made earlier belongs to somebody else of that name
+	token  *messages.Object // nil: known in another way
+	bound  *binding         // nil: it is no account of a processor
+	worker *worker          // whose token it showed; nil: none
 }
 
 type callerKey struct{}
@@ -91,15 +98,37 @@ func (g *Guard) identify(p *policy, c *caller) (*identity, error) {
 		return nil, whoAreYou
 	}
 	now := g.config.Now().UnixMicro()
-	if f := c.found.Load(); f != nil && f.by == p && !ended(f.who.token, now) {
-		return f.who, nil
+	f := c.found.Load()
+	if f == nil || f.by != p || ended(f.who.token, now) || f.who.worker != nil && f.who.worker.holders.Load() == 0 {
+		who, err := g.find(p, c, now)
+		if err != nil {
+			return nil, err
+		}
+		f = &found{p, who}
+		c.found.Store(f)
 	}
-	if c.token == "" {
-		who := &identity{User: access.User{Name: g.config.Founder, Grants: []access.Grant{{Right: access.All}}}}
-		c.found.Store(&found{p, who})
-		return who, nil
-	}
+	g.noteUse(f.who.token, now)
+	return f.who, nil
+}
+
+// founder is the user that the node runs as.
+func (g *Guard) founder() *identity {
+	return &identity{User: access.User{Name: g.config.Founder, Grants: []access.Grant{{Right: access.All}}}}
+}
+
+// find is identify without what a caller remembers.
+func (g *Guard) find(p *policy, c *caller, now int64) (*identity, error) {
 	name, secret := splitToken(c.token)
+	switch {
+	case c.refused != nil:
+		return nil, c.refused
+	case c.opened != nil:
+		return g.asCaller(c.opened)
+	case c.token == "":
+		return g.founder(), nil
+	case name == workerToken:
+		return g.asWorker(p, c)
+	}
 	sum := sha256.Sum256([]byte(secret))
 	o := p.tokens[name]
 	of := p.ids[o.GetToken().GetUser()]
@@ -113,9 +142,8 @@ func (g *Guard) identify(p *policy, c *caller) (*identity, error) {
 	case o.Created <= of.object.GetUser().NotBefore:
 		return nil, badToken("the token %s was revoked with all others of %s", name, of.Name)
 	}
-	who := &identity{User: of.User, since: of.object.Created, token: o}
-	who.Only = access.Grants(o.GetToken().Privileges)
-	c.found.Store(&found{p, who})
+	who := of.identity()
+	who.token, who.Only = o, access.Grants(o.GetToken().Privileges)
 	return who, nil
 }
 
@@ -131,6 +159,7 @@ func (g *Guard) Identify(next http.Handler) http.Handler {
 		p := g.now()
 		token := tokenOf(r.Header)
 		if !g.closed(p) && token == "" {
+			g.noteRequest(r)
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -141,29 +170,38 @@ func (g *Guard) Identify(next http.Handler) http.Handler {
 // serveKnown is apart from Identify, so that requests on open networks have no room for it on their stacks.
 func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Request, p *policy, token string) {
 	c := &caller{token: token}
-	if name, _ := splitToken(token); token != "" && p.tokens[name] == nil {
+	switch name, _ := splitToken(token); {
+	case token == "":
+		if c = g.byPassword(r); c == nil && g.isFounder(r) {
+			c = &caller{}
+		}
+	case name == workerToken:
+		c.local = g.isFounder(r)
+	case p.tokens[name] == nil:
 		g.catchUp(r.Context()) // it may have been made just now, at another node
 		p = g.now()
 	}
-	if token != "" || g.isFounder(r) {
+	if c != nil {
 		ctx, cancel := context.WithCancelCause(context.WithValue(r.Context(), callerKey{}, c))
 		defer cancel(nil)
 		watched := &watch{guard: g, caller: c, ctx: ctx, cancel: cancel}
 		watched.look(p)
 		defer watched.end()
 		r = r.WithContext(ctx)
-	} else {
-		r = r.WithContext(context.WithValue(r.Context(), strangerKey{}, true))
 	}
 	r.Header = r.Header.Clone()
 	r.Header.Del(rpc.UserHeader)
-	if who, err := g.identify(p, known(r.Context())); err == nil {
+	who, unknown := g.identify(p, c)
+	if unknown == nil {
 		r.Header.Set(rpc.UserHeader, who.Name)
 	}
 	if rule, ok := access.Of(r.URL.Path); ok && strings.Count(r.URL.Path, "/") == 1 { // methods are asked for with their messages
 		if err := g.allow(r.Context(), p, rule, nil); err != nil {
-			refuse(w, err)
+			refuse(w, g.refused(r.Context(), r.URL.Path, err))
 			return
+		}
+		if g.closed(p) && (unknown != nil || g.has(r.Context(), who, access.Need{Any: []access.Right{"READ_NODE"}}) != nil) {
+			r = r.WithContext(context.WithValue(r.Context(), strangerKey{}, true))
 		}
 	}
 	next.ServeHTTP(w, r)
@@ -171,9 +209,19 @@ func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Req
 
 type strangerKey struct{}
 
-// IsStranger says whether a request comes from somebody who has not said who they are, on a
-// network that wants to know.
+// IsStranger says whether a request comes from somebody who may not read how the node is.
 func IsStranger(r *http.Request) bool { return r.Context().Value(strangerKey{}) != nil }
+
+// ForAdmins lets only those through who may do everything.
+func (g *Guard) ForAdmins(next http.Handler) http.Handler {
+	return g.Identify(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := g.Allow(r.Context(), access.Profiles, nil); err != nil {
+			refuse(w, err)
+			return
+		}
+		next.ServeHTTP(w, r)
+	}))
+}
 
 func refuse(w http.ResponseWriter, err error) {
 	status := http.StatusForbidden

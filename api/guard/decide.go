@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/access"
@@ -13,15 +14,33 @@ import (
 
 // subject is what a right is asked for.
 type subject struct {
-	title string   // for people: socket billing.pay
-	names []string // its own, and that of the processor that it hangs on
-	owner string
-	made  int64 // microseconds since 1970, UTC
-	there bool
-	seen  bool // whoever asks may know that it is there
-	hangs bool // of a call: whoever asks owns its socket
+	title     string   // for people: socket billing.pay
+	names     []string // its own, and that of the processor that it hangs on
+	owner     string
+	processor string // id of the one that it is a socket of, or a call of; empty: none
+	made      int64  // microseconds since 1970, UTC
+	there     bool
+	seen      bool // whoever asks may know that it is there
+	hangs     bool // of a call: whoever asks owns its socket
 
 	workflow bool // it is one: rights are asked for the sockets of its tree
+}
+
+// hasEach says why somebody may not have all that a request needs; nil: they may.
+func (g *Guard) hasEach(ctx context.Context, who *identity, needs []access.Need) error {
+	for _, need := range needs {
+		err := g.has(ctx, who, need)
+		if err == nil && need.Name != "" && slices.Equal(need.Any, []access.Right{access.EditProcessorCode}) {
+			err = g.allowCode(ctx, who, need)
+		}
+		if err == nil && len(need.Gives) > 0 {
+			err = who.covers("give rights", "", need.Gives)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // has says why somebody may not have what a request needs; nil: they may.
@@ -37,6 +56,11 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 	}
 	if need.Own && need.Kind == messages.Kind_KIND_USER && need.Name == who.Name {
 		return nil
+	}
+	if need.Event != "" {
+		if ok, _ := who.Has(access.RunTask, "event:"+need.Event); ok {
+			return nil
+		}
 	}
 	if need.Run != "" {
 		return g.joins(ctx, who, need.Run)
@@ -66,7 +90,7 @@ func refusal(who *identity, need access.Need, s subject, why string) error {
 		return messages.Errorf(messages.NotFound, "find", s.title, "there is none that you may see")
 	}
 	return messages.Errorf(messages.Denied, deedOf(right), s.title, "%s", why).
-		WithHint("whoever may give rights can say: flowcli add privilege -u %s -n %s%s", who.Name, right, onNames(s.names))
+		WithHint("%s", who.giveHint(right, s.names))
 }
 
 // may says whether somebody has a right on something, and why. own: its owner needs none.
@@ -75,7 +99,23 @@ func (who *identity) may(right access.Right, s subject, own bool) (ok bool, why 
 	if owns && who.Lost(right, s.names...) == nil && !who.Narrowed(right, s.names...) {
 		return true, who.Name + " owns " + s.title
 	}
+	if ok, why := who.bound.allows(right, s, own); ok {
+		return true, why
+	}
 	return who.Has(right, s.names...)
+}
+
+// mayOn says whether somebody has one of some rights on an object, or owns it.
+func (who *identity) mayOn(view kv.View, o *messages.Object, rights ...access.Right) bool {
+	s := objectSubject(view, o)
+	return slices.ContainsFunc(rights, func(right access.Right) bool {
+		ok, _ := who.may(right, s, true)
+		return ok
+	})
+}
+
+func objectSubject(view kv.View, o *messages.Object) subject {
+	return subject{names: namesOf(view, o), owner: o.Owner, processor: o.GetSocket().GetProcessor(), made: o.Created, there: true}
 }
 
 // deedOf is what somebody wants to do who needs a right, in a word.
@@ -112,7 +152,9 @@ func (g *Guard) subjectOf(ctx context.Context, who *identity, need access.Need) 
 	s.title, s.names = need.Kind.Word()+" "+need.Name, []string{need.Name}
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if o, ok := model.Get(view, need.Kind, need.Name); ok {
-			s.names, s.owner, s.made, s.there, s.seen = namesOf(view, o), o.Owner, o.Created, true, sees(view, who, o)
+			title := s.title
+			s = objectSubject(view, o)
+			s.title, s.seen = title, sees(view, who, o)
 		}
 		return nil
 	})
@@ -136,12 +178,12 @@ func (g *Guard) callOf(ctx context.Context, who *identity, id string) (s subject
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		// Another socket may have its name by now, and belong to somebody else.
 		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, c.Socket); ok && !s.workflow {
-			s.names = namesOf(view, o)
+			s.names, s.processor = namesOf(view, o), o.GetSocket().Processor
 			s.hangs = o.Owner == who.Name && o.Created >= who.since
 		}
 		return nil
 	})
-	if ok, _ := who.Has("READ_SOCKET", s.names...); ok || s.hangs {
+	if ok, _ := who.may("READ_SOCKET", s, false); ok || s.hangs {
 		s.seen = true
 	}
 	return s, err
@@ -168,11 +210,5 @@ func sees(view kv.View, who *identity, o *messages.Object) bool {
 	case o.Kind == messages.Kind_KIND_NETWORK, o.Owner == who.Name && o.Created >= who.since, o.Kind == messages.Kind_KIND_USER && o.Name == who.Name:
 		return true
 	}
-	names := namesOf(view, o)
-	for _, right := range access.ToSee(o.Kind) {
-		if ok, _ := who.Has(right, names...); ok {
-			return true
-		}
-	}
-	return false
+	return who.mayOn(view, o, access.ToSee(o.Kind)...)
 }

@@ -5,6 +5,8 @@ package guard
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,8 +15,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/access"
+	"github.com/elasticcode/flow/api/rpc"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // Model is this node's replica of the object model.
@@ -30,6 +34,16 @@ type Invites interface {
 	// Admit gives the network's secret to whoever has an invite that ends at a time (seconds since
 	// 1970, UTC).
 	Admit(now time.Time, ends int64, proof []byte) (secret []byte, err error)
+	// Proves says whether a proof for a user's name was made with the network's secret, a short time ago.
+	Proves(now time.Time, user string, proof []byte) bool
+}
+
+// Nodes is what a guard asks of all nodes of its network.
+type Nodes interface {
+	// Confirm waits until each has all that was acknowledged before, and names those that do not say so.
+	Confirm(ctx context.Context) (silent []string)
+	// CheckClosing gathers what each knows of those who rely on an open network.
+	CheckClosing(ctx context.Context) (all []*messages.CheckClosingResponse, silent []string)
 }
 
 // Config is what a guard works with.
@@ -51,6 +65,10 @@ type Config struct {
 	// Rotate gives the network another secret. nil: it has none.
 	Rotate func(ctx context.Context) (*messages.RotateResponse, error)
 
+	Nodes   Nodes         // nil: this one is alone
+	LoginAt func() string // what "flowcli login" takes on another machine; nil: nothing
+	Logger  *slog.Logger  // nil: refusals are only counted
+
 	Invites Invites     // nil: the network has no secret
 	Closed  func() bool // the network is closed until the model has said so: then the model decides; nil: it is not
 	Founder string      // user that the node runs as, who needs no token over loopback; empty: everybody does
@@ -66,6 +84,12 @@ type Guard struct {
 	decides bool // the model has said that the network is closed; reading guards it
 	looks   looks
 	logins  *logins
+
+	workers  workers
+	codes    codes
+	visitors visitors
+	refusals refusals
+	used     chan string // names of tokens whose end is due to move on
 }
 
 // New makes the guard of a node's API.
@@ -73,7 +97,7 @@ func New(config Config) *Guard {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
-	return &Guard{config: config, logins: newLogins()}
+	return &Guard{config: config, logins: newLogins(), used: make(chan string, maxRenewals), visitors: visitors{since: config.Now()}}
 }
 
 // closed says whether everybody has to say who they are. A network with a secret may be closed:
@@ -88,21 +112,33 @@ func (g *Guard) Allow(ctx context.Context, procedure string, m proto.Message) er
 	if !ok {
 		return messages.Errorf(messages.Denied, "call", procedure, "nothing says who may call it")
 	}
-	return g.allow(ctx, g.now(), rule, m)
+	if err := g.allow(ctx, g.now(), rule, m); err != nil {
+		return g.reconsider(ctx, procedure, rule, m, err)
+	}
+	return nil
+}
+
+// reconsider asks once more with the latest state: the right, or the object, may have been added just now at another node.
+func (g *Guard) reconsider(ctx context.Context, procedure string, rule access.Rule, m proto.Message, err error) error {
+	if isRefusal(err) && !errors.As(err, new(rpc.Unauthenticated)) {
+		g.catchUp(ctx)
+		err = g.allow(ctx, g.now(), rule, m)
+	}
+	return g.refused(ctx, procedure, err)
 }
 
 // AllowChanges says why changes of the model that are made together may not go on; nil: they may.
 func (g *Guard) AllowChanges(ctx context.Context, m *messages.ApplyChanges) error {
+	for _, c := range m.Changes {
+		if err := g.knowsAccounts(ctx, c.GetCreate().GetObject().GetProcessor()); err != nil {
+			return err
+		}
+	}
 	who := g.restricted(ctx)
 	if who == nil {
 		return nil
 	}
-	for _, need := range access.Changes(m) {
-		if err := g.has(ctx, who, need); err != nil {
-			return err
-		}
-	}
-	return nil
+	return g.refused(ctx, messagesconnect.ComposeApplyProcedure, g.hasEach(ctx, who, access.Changes(m)))
 }
 
 func (g *Guard) allow(ctx context.Context, p *policy, rule access.Rule, m proto.Message) error {
@@ -114,12 +150,10 @@ func (g *Guard) allow(ctx context.Context, p *policy, rule access.Rule, m proto.
 	if err != nil || !g.closed(p) || who.mayAll() { // what a workflow needs is in its whole tree
 		return err
 	}
-	for _, need := range rule.Needs(m) {
-		if err := g.has(ctx, who, need); err != nil {
-			return err
-		}
+	if listen, ok := m.(*messages.ListenRequest); ok {
+		return g.allowListen(ctx, who, listen.Name)
 	}
-	return nil
+	return g.hasEach(ctx, who, rule.Needs(m))
 }
 
 // WrapUnary asks before each request, and keeps from its answer what whoever asked may not see.
@@ -129,10 +163,11 @@ func (g *Guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		if err := g.Allow(ctx, request.Spec().Procedure, m); err != nil {
 			return nil, err
 		}
+		ctx = g.noteBy(ctx, request)
 		if err := g.prepare(ctx, m); err != nil {
-			return nil, err
+			return nil, g.refused(ctx, request.Spec().Procedure, err)
 		}
-		response, err := next(g.noteBy(ctx, request), request)
+		response, err := next(ctx, request)
 		who := g.restricted(ctx)
 		if who == nil {
 			return response, err

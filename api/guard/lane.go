@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"time"
 
 	"github.com/elasticcode/flow/api/rpc"
 )
@@ -14,6 +15,7 @@ type Lane struct {
 	origin *origin
 	caller *caller     // who sent the latest request; nil: nobody who had to say so
 	header http.Header // that names them
+	noted  time.Time   // when it was last noted as a visitor
 }
 
 // Lane begins to serve a connection.
@@ -34,7 +36,7 @@ func (l *Lane) Takes(token string) bool {
 	p := g.now()
 	if token != "" {
 		name, _ := splitToken(token)
-		return p.tokens[name] != nil
+		return p.tokens[name] != nil || name == workerToken
 	}
 	return !g.closed(p) || g.config.Founder != "" && l.origin.isOwn()
 }
@@ -47,13 +49,14 @@ func (l *Lane) As(ctx context.Context, header http.Header, token string) (contex
 	g := l.guard
 	p := g.now()
 	if token == "" && !g.closed(p) {
+		l.noteVisit(header)
 		return ctx, header
 	}
 	if token == "" && !l.origin.isOwn() { // the network was closed since Takes
 		return ctx, nil
 	}
 	if l.caller == nil || l.caller.token != token {
-		l.caller, l.header = &caller{token: token}, nil
+		l.caller, l.header = &caller{token: token, local: g.config.Founder != "" && l.origin.isOwn(), from: l.origin}, nil
 	}
 	if who, err := g.identify(p, l.caller); err == nil && l.header.Get(rpc.UserHeader) != who.Name {
 		l.header = http.Header{rpc.UserHeader: {who.Name}}

@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
 	"sync"
@@ -46,11 +47,14 @@ func hashPassword(password string) ([]byte, error) {
 	return append(append([]byte{argonForm}, salt...), argon(password, salt)...), nil
 }
 
+// keptHash begins the hash of a processor's password.
+const keptHash = "argon2id:"
+
 // keptPassword is what the log has of a processor's password, which may be of any length.
 func keptPassword(password string) string {
 	salt := make([]byte, saltBytes)
 	rand.Read(salt)
-	return "argon2id:" + base64.RawStdEncoding.EncodeToString(append(salt, argon(password, salt)...))
+	return keptHash + base64.RawStdEncoding.EncodeToString(append(salt, argon(password, salt)...))
 }
 
 func argon(password string, salt []byte) []byte {
@@ -72,7 +76,8 @@ type logins struct {
 	hashing chan struct{}
 
 	mu     sync.Mutex
-	failed map[string]failures // by user and address, so that nobody can lock out others
+	failed map[string]failures          // by user and address, so that nobody can lock out others
+	right  map[string][sha256.Size]byte // sums of processors' passwords that were right, by what the model keeps
 }
 
 type failures struct {
@@ -81,7 +86,7 @@ type failures struct {
 }
 
 func newLogins() *logins {
-	return &logins{waiting: make(chan struct{}, maxHashWaiting), hashing: make(chan struct{}, maxHashing), failed: map[string]failures{}}
+	return &logins{waiting: make(chan struct{}, maxHashWaiting), hashing: make(chan struct{}, maxHashing), failed: map[string]failures{}, right: map[string][sha256.Size]byte{}}
 }
 
 // hash does something that hashes a password, when it is its turn.

@@ -2,6 +2,7 @@ package guard
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/elasticcode/flow/access"
@@ -28,6 +29,14 @@ type policy struct {
 type user struct {
 	access.User
 	object *messages.Object
+}
+
+// identity is the user with all their rights.
+func (u *user) identity() *identity {
+	if u.object.GetUser().Inherits {
+		return &identity{User: u.User}
+	}
+	return &identity{User: u.User, since: u.object.Created}
 }
 
 // everybody may do everything, where nothing says who may what: that of the zero Guard.
@@ -92,6 +101,9 @@ func (g *Guard) Follow(ctx context.Context) {
 	if g == nil || g.config.Model == nil {
 		return
 	}
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	renewing.Go(func() { g.renewTokens(ctx) })
 	for last := (*reading)(nil); ; {
 		g.now()
 		r := g.latest.Load()

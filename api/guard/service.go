@@ -22,7 +22,7 @@ import (
 	"github.com/elasticcode/flow/model"
 )
 
-// tokenLife is how long a token lasts that nobody gave another time.
+// tokenLife is how long a token lasts after its last use, unless it was made for a fixed time.
 const tokenLife = 90 * 24 * time.Hour
 
 // Service serves flow.v1.Access.
@@ -31,7 +31,18 @@ func (g *Guard) Service() messagesconnect.AccessHandler { return service{g} }
 type service struct{ *Guard }
 
 func (s service) Login(ctx context.Context, request *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error) {
+	response, err := s.login(ctx, request)
+	return response, s.refused(ctx, messagesconnect.AccessLoginProcedure, err)
+}
+
+func (s service) login(ctx context.Context, request *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error) {
 	m := request.Msg
+	if m.Code != "" {
+		return rpc.Respond(s.codes.take(m.Code, s.config.Now()))
+	}
+	if len(m.Proof) > 0 {
+		return s.loginProven(ctx, m)
+	}
 	if m.User == "" || m.Password == "" {
 		return nil, messages.Errorf(messages.Invalid, "log in", "", "it takes a name and a password")
 	}
@@ -76,7 +87,10 @@ func (s service) WhoAmI(ctx context.Context, _ *connect.Request[messages.WhoAmIR
 	if err != nil {
 		return nil, err
 	}
-	answer.User, answer.Roles, answer.Local = who.Name, who.Roles, who.token == nil
+	answer.User, answer.Roles, answer.Local = who.Name, who.Roles, who.token == nil && who.bound == nil
+	if s.config.LoginAt != nil {
+		answer.LoginAt = s.config.LoginAt()
+	}
 	answer.Token, answer.Ends = who.token.GetName(), who.token.GetToken().GetEnds()
 	grants := who.Grants
 	if len(who.Only) > 0 {
@@ -104,7 +118,7 @@ func (s service) Can(ctx context.Context, request *connect.Request[messages.CanR
 			return nil, err
 		}
 	} else if u := p.users[m.User]; u != nil {
-		who = &identity{User: u.User, since: u.object.Created}
+		who = u.identity()
 	} else {
 		return nil, messages.Errorf(messages.NotFound, "ask", "user "+m.User, "there is no such user").WithHint("flowcli ls users shows who there is")
 	}
@@ -115,7 +129,9 @@ func (s service) Can(ctx context.Context, request *connect.Request[messages.CanR
 		}
 	}
 	answer := &messages.CanResponse{}
-	answer.Allowed, answer.Why = who.may(grant.Right, on, true)
+	if answer.Allowed, answer.Why = who.may(grant.Right, on, true); !answer.Allowed && who.Lost(grant.Right, on.names...) == nil && !who.Narrowed(grant.Right, on.names...) {
+		answer.Hint = who.giveHint(grant.Right, strings.Fields(m.On))
+	}
 	return connect.NewResponse(answer), nil
 }
 
@@ -141,6 +157,8 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 	switch {
 	case err != nil && (s.closed(p) || known(ctx) != nil):
 		return nil, err
+	case err == nil && who.bound != nil && (name == "" || name == who.Name):
+		return nil, messages.Errorf(messages.Denied, "add token", who.Name, "tokens are for users").WithHint("flowcli add user -n NAME --service")
 	case err == nil && name == "":
 		name = who.Name
 	case name == "":
@@ -150,6 +168,11 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 	if u == nil {
 		s.catchUp(ctx)
 		u = s.now().users[name]
+	}
+	if u == nil && who != nil && who.token == nil && name == who.Name { // the node's own user wants one for elsewhere
+		if u, err = s.addAdmin(ctx, name); err != nil {
+			return nil, err
+		}
 	}
 	if u == nil {
 		return nil, messages.Errorf(messages.NotFound, "add token", "user "+name, "there is no such user").
@@ -173,7 +196,11 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 			}
 		}
 	}
-	return s.made(ctx, u, m)
+	made, err := s.made(ctx, u, m)
+	if err == nil && m.Code {
+		return rpc.Respond(s.codes.add(made.Msg, s.config.Now()))
+	}
+	return made, err
 }
 
 // covered says whether one of some grants gives all that another does.
@@ -192,7 +219,7 @@ func (s service) made(ctx context.Context, u *user, m *messages.AddTokenRequest)
 	if m.Lifetime >= 0 {
 		life := time.Duration(m.Lifetime) * time.Millisecond
 		if life == 0 {
-			life = tokenLife
+			life, token.Sliding = tokenLife, s.level(ctx) >= messages.LevelAccounts
 		}
 		token.Ends = s.config.Now().Add(life).UnixMicro()
 	}
@@ -208,6 +235,7 @@ func (s service) RevokeTokens(ctx context.Context, request *connect.Request[mess
 	if (m.User == "") == (len(m.Ids) == 0) {
 		return nil, messages.Errorf(messages.Invalid, "revoke", "tokens", "name tokens, or a user all of whose tokens are to end")
 	}
+	ctx = context.WithoutCancel(ctx) // the request's own token may be among them; each step has its limit
 	s.catchUp(ctx)
 	if m.User != "" {
 		for name, o := range s.now().tokens {
@@ -228,11 +256,14 @@ func (s service) RevokeTokens(ctx context.Context, request *connect.Request[mess
 		}
 		answer.Revoked = append(answer.Revoked, id)
 	}
+	if s.config.Nodes != nil {
+		answer.Unconfirmed = s.config.Nodes.Confirm(ctx)
+	}
 	return connect.NewResponse(answer), nil
 }
 
-func (s service) propose(ctx context.Context, m proto.Message) error {
-	reply, err := s.config.Propose(ctx, m)
+func (g *Guard) propose(ctx context.Context, m proto.Message) error {
+	reply, err := g.config.Propose(ctx, m)
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, 
 		for after := ""; ; {
 			page, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{}, after, messages.MaxPageRows)
 			for _, o := range page {
-				if ok, _ := who.may("READ_SOCKET", subject{names: namesOf(view, o), owner: o.Owner, made: o.Created, there: true}, true); ok {
+				if who.mayOn(view, o, "READ_SOCKET") {
 					s.Sockets = append(s.Sockets, o.Id)
 				}
 				after = o.Name
@@ -93,6 +93,12 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 		switch m := answer.(type) {
 		case *messages.ObjectResponse:
 			m.Related = slices.DeleteFunc(m.Related, func(o *messages.Object) bool { return !sees(view, who, o) })
+			m.Object = who.shown(view, m.Object)
+			for _, some := range [][]*messages.Object{m.Related, m.Objects} {
+				for i, o := range some {
+					some[i] = who.shown(view, o)
+				}
+			}
 		case *messages.ListResponse, *messages.ListCallsResponse, *messages.FindCallsResponse, *messages.ListDeadResponse, *messages.Notice, *messages.SelectResponse:
 		case *messages.ListSchedulesResponse:
 			m.Schedules = slices.DeleteFunc(m.Schedules, func(s *messages.ScheduleInfo) bool { return !socket(view, s.Socket) })
@@ -116,6 +122,46 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 	})
 }
 
+// allowListen refuses to listen to a name that stands for nothing which somebody may read: they would wait for ever.
+func (g *Guard) allowListen(ctx context.Context, who *identity, name string) error {
+	if all, _ := who.Has("READ_SOCKET"); all || name == "" || name == "*" {
+		return nil
+	}
+	sight, err := g.sightOf(ctx, who)
+	if err != nil {
+		return err
+	}
+	return g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name); ok && sees(view, who, o) {
+			return nil // its lifecycle
+		}
+		for _, id := range sight.GetSockets() {
+			o, _ := model.Get(view, messages.Kind_KIND_SOCKET, id)
+			queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, o.GetSocket().GetQueue())
+			processor := codeOf(view, id)
+			room := queue.GetName() + "." + processor.GetName()
+			if slices.Contains([]string{id, o.GetName(), queue.GetId(), queue.GetName(), processor.GetId(), processor.GetName(), room}, name) {
+				return nil
+			}
+		}
+		return messages.Errorf(messages.NotFound, "listen", name, "there is nothing of this name whose calls you may read").WithHint("%s", who.giveHint("READ_SOCKET", []string{name}))
+	})
+}
+
+// AllowRepeated says why whoever sent a key again may not hear of the call that has it; nil: they may.
+func (g *Guard) AllowRepeated(ctx context.Context, id messages.CallID) error {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil
+	}
+	s, err := g.callOf(ctx, who, id.String())
+	if err != nil || !s.there || s.seen || g.has(ctx, who, access.Need{Any: []access.Right{"READ_SOCKET"}, Call: id.String()}) == nil {
+		return err
+	}
+	// The words of a partition for other content: they do not tell whether the content was guessed.
+	return messages.Errorf(messages.Conflict, "run", id.String(), "this key was used before, with other content").WithHint("send it with another key")
+}
+
 // hears says whether a notice is of something that somebody may read.
 func (g *Guard) hears(ctx context.Context, who *identity, m *messages.Notice) (ok bool) {
 	if m.Channel == "" { // of the stream itself
@@ -123,7 +169,7 @@ func (g *Guard) hears(ctx context.Context, who *identity, m *messages.Notice) (o
 	}
 	_ = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if o, found := model.Get(view, messages.Kind_KIND_SOCKET, m.Socket); found {
-			ok, _ = who.Has("READ_SOCKET", namesOf(view, o)...)
+			ok = who.mayOn(view, o, "READ_SOCKET")
 		} else if o, found := model.Get(view, messages.Kind_KIND_PROCESSOR, m.Room); found { // its lifecycle
 			ok = sees(view, who, o)
 		}

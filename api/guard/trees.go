@@ -44,6 +44,7 @@ func (g *Guard) hasOne(ctx context.Context, who *identity, need access.Need, wor
 	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, socket); ok {
 			one.names, one.hangs = namesOf(view, o), o.Owner == who.Name && o.Created >= who.since
+			one.processor = o.GetSocket().Processor
 		}
 		return nil
 	})

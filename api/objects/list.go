@@ -45,7 +45,7 @@ func (o *Service) List(ctx context.Context, request *connect.Request[messages.Li
 		if err := filter.names(view, op); err != nil {
 			return err
 		}
-		seen := o.guard.Seen(ctx, view)
+		seen, shown := o.guard.Seen(ctx, view), o.guard.Shown(ctx)
 		page, total := model.ListSeen(view, m.Kind, filter.Filter, seen, string(after), rows)
 		if len(page) == rows {
 			last := fullName(view, page[rows-1])
@@ -54,7 +54,7 @@ func (o *Service) List(ctx context.Context, request *connect.Request[messages.Li
 			}
 		}
 		for _, object := range page {
-			response.Objects = append(response.Objects, model.Redacted(model.WithUsers(view, object, seen)))
+			response.Objects = append(response.Objects, shown(view, model.Redacted(model.WithUsers(view, object, seen))))
 		}
 		response.Total = int64(total)
 		response.AsOf = &messages.Position{Group: uint32(messages.Meta), Index: applied}

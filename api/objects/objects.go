@@ -135,6 +135,8 @@ func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, [
 	if err := o.knowsContainers(bounded, p); err != nil {
 		return "", nil, err
 	}
+	p = proto.CloneOf(p)
+	p.Apart = !o.guard.LendsKeys(ctx, p.Gitrepo) // the node's own files and keys are not for this reader
 	commit, functions, err := o.source.Inspect(bounded, p)
 	var e *messages.Error
 	if ctx.Err() == nil && errors.Is(err, messages.Unavailable) && errors.As(err, &e) {

@@ -107,7 +107,7 @@ func (in *incoming) run(ctx context.Context, from *admission.Client, g *group, b
 			byItself(m)
 		case err != nil:
 			in.fail(ctx, m.Tag, rpc.Annotate(ctx, err, "run", "socket "+m.Run.Socket))
-		case calls.HasLargeValues(end.Call):
+		case calls.HasLargeValues(end.Call), end.Duplicate:
 			fetching.Go(func() { in.fetched(ctx, admission.NewReservation(from), m, end) })
 		default:
 			in.answers.send(answer{response: &messages.StreamResponse{Tag: m.Tag}, ended: end, sent: in.left})
@@ -115,7 +115,7 @@ func (in *incoming) run(ctx context.Context, from *admission.Client, g *group, b
 	})
 }
 
-// fetched answers with an end whose values are to be fetched.
+// fetched answers with an end whose values are to be fetched, or that may be of another's call.
 func (in *incoming) fetched(ctx context.Context, own *admission.Reservation, m *messages.StreamRequest, end *messages.CallResponse) {
 	response := &messages.StreamResponse{Tag: m.Tag}
 	var err error

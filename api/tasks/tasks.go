@@ -234,6 +234,11 @@ func (t *Service) propose(ctx context.Context, group messages.GroupID, m proto.M
 	if err := rpc.Refusal(reply, err); err != nil {
 		return nil, nil, err
 	}
+	if enqueued := reply.GetEnqueued(); enqueued.GetDuplicate() {
+		if err := t.Calls.AllowRepeated(ctx, messages.CallIDFrom(enqueued.Id)); err != nil {
+			return nil, nil, err
+		}
+	}
 	return reply.GetEnqueued(), position, nil
 }
 

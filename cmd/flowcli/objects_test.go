@@ -238,6 +238,8 @@ var systemFields = map[string]string{
 	"user.password_hash":        "made of the password",
 	"user.privileges":           "set by add and delete privilege",
 	"user.revoked":              "set through the API",
+	"user.inherits":             "of those who become users when a network is closed",
+	"processor.privileges":      "set by add and delete privilege",
 	"user.not_before":           "set by token revoke --all",
 	"role.privileges":           "set by add and delete privilege",
 	"sink.behind":               "measured",

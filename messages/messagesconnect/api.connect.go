@@ -146,6 +146,8 @@ const (
 	AccessListAuditProcedure = "/flow.v1.Access/ListAudit"
 	// AccessRotateProcedure is the fully-qualified name of the Access's Rotate RPC.
 	AccessRotateProcedure = "/flow.v1.Access/Rotate"
+	// AccessCheckClosingProcedure is the fully-qualified name of the Access's CheckClosing RPC.
+	AccessCheckClosingProcedure = "/flow.v1.Access/CheckClosing"
 	// WorkflowsRerunProcedure is the fully-qualified name of the Workflows's Rerun RPC.
 	WorkflowsRerunProcedure = "/flow.v1.Workflows/Rerun"
 	// WorkflowsPauseProcedure is the fully-qualified name of the Workflows's Pause RPC.
@@ -1454,6 +1456,8 @@ type AccessClient interface {
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
 	// Rotate gives the network another secret. Nodes that are away are told of one by one.
 	Rotate(context.Context, *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error)
+	// CheckClosing says what would stop working if the network were closed. It changes nothing.
+	CheckClosing(context.Context, *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error)
 }
 
 // NewAccessClient constructs a client for the flow.v1.Access service. By default, it uses the
@@ -1521,6 +1525,12 @@ func NewAccessClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 			connect.WithSchema(accessMethods.ByName("Rotate")),
 			connect.WithClientOptions(opts...),
 		),
+		checkClosing: connect.NewClient[messages.CheckClosingRequest, messages.CheckClosingResponse](
+			httpClient,
+			baseURL+AccessCheckClosingProcedure,
+			connect.WithSchema(accessMethods.ByName("CheckClosing")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -1535,6 +1545,7 @@ type accessClient struct {
 	join         *connect.Client[messages.JoinRequest, messages.JoinResponse]
 	listAudit    *connect.Client[messages.ListAuditRequest, messages.ListAuditResponse]
 	rotate       *connect.Client[messages.RotateRequest, messages.RotateResponse]
+	checkClosing *connect.Client[messages.CheckClosingRequest, messages.CheckClosingResponse]
 }
 
 // Login calls flow.v1.Access.Login.
@@ -1582,6 +1593,11 @@ func (c *accessClient) Rotate(ctx context.Context, req *connect.Request[messages
 	return c.rotate.CallUnary(ctx, req)
 }
 
+// CheckClosing calls flow.v1.Access.CheckClosing.
+func (c *accessClient) CheckClosing(ctx context.Context, req *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error) {
+	return c.checkClosing.CallUnary(ctx, req)
+}
+
 // AccessHandler is an implementation of the flow.v1.Access service.
 type AccessHandler interface {
 	// Login gives a token for a user's name and password.
@@ -1602,6 +1618,8 @@ type AccessHandler interface {
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
 	// Rotate gives the network another secret. Nodes that are away are told of one by one.
 	Rotate(context.Context, *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error)
+	// CheckClosing says what would stop working if the network were closed. It changes nothing.
+	CheckClosing(context.Context, *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error)
 }
 
 // NewAccessHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -1665,6 +1683,12 @@ func NewAccessHandler(svc AccessHandler, opts ...connect.HandlerOption) (string,
 		connect.WithSchema(accessMethods.ByName("Rotate")),
 		connect.WithHandlerOptions(opts...),
 	)
+	accessCheckClosingHandler := connect.NewUnaryHandler(
+		AccessCheckClosingProcedure,
+		svc.CheckClosing,
+		connect.WithSchema(accessMethods.ByName("CheckClosing")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Access/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case AccessLoginProcedure:
@@ -1685,6 +1709,8 @@ func NewAccessHandler(svc AccessHandler, opts ...connect.HandlerOption) (string,
 			accessListAuditHandler.ServeHTTP(w, r)
 		case AccessRotateProcedure:
 			accessRotateHandler.ServeHTTP(w, r)
+		case AccessCheckClosingProcedure:
+			accessCheckClosingHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1728,6 +1754,10 @@ func (UnimplementedAccessHandler) ListAudit(context.Context, *connect.Request[me
 
 func (UnimplementedAccessHandler) Rotate(context.Context, *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Access.Rotate is not implemented"))
+}
+
+func (UnimplementedAccessHandler) CheckClosing(context.Context, *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Access.CheckClosing is not implemented"))
 }
 
 // WorkflowsClient is a client for the flow.v1.Workflows service.

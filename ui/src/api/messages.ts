@@ -51,6 +51,7 @@ export interface Methods {
   "Access/Join": { takes: JoinRequest; gives: JoinResponse };
   "Access/ListAudit": { takes: ListAuditRequest; gives: ListAuditResponse };
   "Access/Rotate": { takes: RotateRequest; gives: RotateResponse };
+  "Access/CheckClosing": { takes: CheckClosingRequest; gives: CheckClosingResponse };
   "Workflows/Rerun": { takes: RerunRequest; gives: SubmitResponse };
   "Workflows/Pause": { takes: SteerRequest; gives: CallInfo };
   "Workflows/Resume": { takes: SteerRequest; gives: CallInfo };
@@ -621,6 +622,8 @@ export interface Processor {
   scheduler?: string;
   strategy?: string;
   prefer?: string;
+  privileges?: string[];
+  secretFiles?: string[];
 }
 
 export interface Code {
@@ -777,6 +780,7 @@ export interface User {
   notBefore?: string;
   service?: boolean;
   password?: string;
+  inherits?: boolean;
 }
 
 export interface Role {
@@ -800,6 +804,14 @@ export interface Network {
   formerIds?: string[];
   access?: string;
   apart?: boolean;
+  repositories?: Repository[];
+}
+
+export interface Repository {
+  pattern?: string;
+  deny?: boolean;
+  secret?: string;
+  hostKey?: string;
 }
 
 export interface Scheduler {
@@ -812,6 +824,7 @@ export interface Token {
   ends?: string;
   privileges?: string[];
   description?: string;
+  sliding?: boolean;
 }
 
 export interface Secret {
@@ -1160,6 +1173,8 @@ export interface LoginRequest {
   password?: string;
   description?: string;
   lifetime?: string;
+  code?: string;
+  proof?: string;
 }
 
 export interface Credential {
@@ -1180,6 +1195,7 @@ export interface Identity {
   ends?: string;
   local?: boolean;
   access?: string;
+  loginAt?: string;
 }
 
 export interface CanRequest {
@@ -1191,6 +1207,7 @@ export interface CanRequest {
 export interface CanResponse {
   allowed?: boolean;
   why?: string;
+  hint?: string;
 }
 
 export interface AddTokenRequest {
@@ -1198,6 +1215,7 @@ export interface AddTokenRequest {
   lifetime?: string;
   privileges?: string[];
   description?: string;
+  code?: boolean;
 }
 
 export interface RevokeTokensRequest {
@@ -1207,6 +1225,7 @@ export interface RevokeTokensRequest {
 
 export interface RevokeTokensResponse {
   revoked?: string[];
+  unconfirmed?: string[];
 }
 
 export interface InviteRequest {
@@ -1263,6 +1282,30 @@ export interface RotateRequest {
 export interface RotateResponse {
   nodes?: string[];
   away?: string[];
+}
+
+export interface CheckClosingRequest {
+}
+
+export interface CheckClosingResponse {
+  visitors?: Visitor[];
+  since?: string;
+  silent?: string[];
+  variables?: ClosingNote[];
+  clear?: ClosingNote[];
+  owners?: string[];
+}
+
+export interface Visitor {
+  address?: string;
+  user?: string;
+  method?: string;
+  last?: string;
+}
+
+export interface ClosingNote {
+  processor?: string;
+  what?: string;
 }
 
 export interface RerunRequest {

@@ -1,0 +1,38 @@
+package access
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// statusFields are the fields of a processor that everybody is shown who sees it.
+var statusFields = []string{"description", "icon", "concurrency", "shortfall", "partition", "builtin_echo", "given_up", "proven", apart}
+
+// Viewed is a processor or a task for somebody who may view its code, its configuration, both or neither. The object
+// itself stays as it is.
+func Viewed(o *messages.Object, code, config bool) *messages.Object {
+	if code && config {
+		return o
+	}
+	o = proto.CloneOf(o)
+	if t := o.GetTask(); t != nil && !code {
+		t.Gitrepo, t.Source, t.Code = "", "", ""
+	}
+	p := o.GetProcessor().ProtoReflect()
+	p.Range(func(f protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
+		name := string(f.Name())
+		shown := config || slices.Contains(statusFields, name)
+		if slices.Contains(codeFields, name) || name == "resolved_commit" || name == "serving" {
+			shown = code
+		}
+		if !shown {
+			p.Clear(f)
+		}
+		return true
+	})
+	return o
+}
