@@ -82,6 +82,10 @@ var methods = map[string]Rule{
 	tasks + "EditDead":    asks(func(m *messages.EditDeadRequest) []Need { return sendAgain(m.Id) }),
 	tasks + "RedriveDead": asks(redrive),
 
+	steers + "Get":     call[*messages.GetWorkflowRequest](readSocket),
+	steers + "Members": call[*messages.MembersRequest](readSocket),
+	steers + "Check":   asks(run),
+
 	steers + "Rerun":  asks(func(m *messages.RerunRequest) []Need { return sendAgain(m.Id) }),
 	steers + "Pause":  call[*messages.SteerRequest](CancelTask),
 	steers + "Resume": call[*messages.SteerRequest](CancelTask),

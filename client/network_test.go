@@ -97,6 +97,7 @@ func serveOn(n *network, listener net.Listener) *node {
 	s := &node{network: n, address: listener.Addr().String(), apart: map[string]int{}}
 	mux := http.NewServeMux()
 	mux.Handle(messagesconnect.NewTasksHandler(s))
+	mux.Handle(messagesconnect.NewWorkflowsHandler(workflows{node: s}))
 	mux.Handle(messagesconnect.NewObjectsHandler(objects{s}))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) { s.asked.Add(1) })
 	server := &http.Server{Handler: s.notice(mux), Protocols: new(http.Protocols)}

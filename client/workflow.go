@@ -82,3 +82,15 @@ func (c *Client) steer(ctx context.Context, ask func(context.Context, *lane) (*c
 	c.wrote(info.GetPosition())
 	return info, err
 }
+
+// GetWorkflow gives a workflow's tree with what has become of each part. Errors: NotFound (the workflow,
+// or the path), Invalid (it is a call, and no workflow), Unavailable.
+func (c *Client) GetWorkflow(ctx context.Context, m *messages.GetWorkflowRequest) (*messages.WorkflowInfo, error) {
+	return Ask(ctx, c, messagesconnect.WorkflowsClient.Get, m)
+}
+
+// CheckWorkflow refuses a request that Workflow has made as Submit would, or gives its tree. Nothing is
+// stored, and nothing runs.
+func (c *Client) CheckWorkflow(ctx context.Context, m *messages.RunRequest) (*messages.WorkflowInfo, error) {
+	return Ask(ctx, c, messagesconnect.WorkflowsClient.Check, m)
+}

@@ -123,6 +123,7 @@ func TestWorkflowsOfTheGoldenFile(t *testing.T) {
 	for _, c := range treetest.Read(t, "../messages/tree/testdata/trees.json").Cases {
 		t.Run(c.Name, func(t *testing.T) {
 			w := workflowWorld(t)
+			w.do(&messages.SetFeatureLevel{Level: messages.FeatureLevel})
 			w.grant("a/1", "s", 3)
 			w.playAs(c.Call, starts(w.do(workflowOf(t, "run", string(c.Tree), string(c.Input)))))
 			w.playOut("run", c.Call)

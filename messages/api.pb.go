@@ -24,6 +24,385 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type GetWorkflowRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`    // only this part; empty: the whole
+	Steps         bool                   `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"` // with all its calls, its arguments and its result
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetWorkflowRequest) Reset() {
+	*x = GetWorkflowRequest{}
+	mi := &file_messages_api_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetWorkflowRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetWorkflowRequest) ProtoMessage() {}
+
+func (x *GetWorkflowRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetWorkflowRequest.ProtoReflect.Descriptor instead.
+func (*GetWorkflowRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *GetWorkflowRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *GetWorkflowRequest) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *GetWorkflowRequest) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
+// WorkflowInfo is a workflow as its tree.
+type WorkflowInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`   // unset: it was only checked
+	Lines         []string               `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"` // the tree for people
+	Parts         []*PartInfo            `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"` // the tree for programs, in reading order
+	Steps         []*PartInfo            `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"` // its calls, the oldest first, if they were asked for
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkflowInfo) Reset() {
+	*x = WorkflowInfo{}
+	mi := &file_messages_api_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkflowInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkflowInfo) ProtoMessage() {}
+
+func (x *WorkflowInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkflowInfo.ProtoReflect.Descriptor instead.
+func (*WorkflowInfo) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WorkflowInfo) GetCall() *CallInfo {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *WorkflowInfo) GetLines() []string {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *WorkflowInfo) GetParts() []*PartInfo {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *WorkflowInfo) GetSteps() []*PartInfo {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// PartInfo is a part of a workflow, and what has become of it.
+type PartInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`                                                                                // run, pipeline, parallel, map, sleep or event
+	Socket        string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`                                                                            // of a step, and of a map of one
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                                              // of a step and of an event
+	Call          string                 `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`                                                                                // id of a step's call; empty: there is none
+	Counts        map[string]uint32      `protobuf:"bytes,6,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // of a map: its members by their states, "taken over" and "to come" among them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartInfo) Reset() {
+	*x = PartInfo{}
+	mi := &file_messages_api_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartInfo) ProtoMessage() {}
+
+func (x *PartInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartInfo.ProtoReflect.Descriptor instead.
+func (*PartInfo) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PartInfo) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *PartInfo) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PartInfo) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *PartInfo) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *PartInfo) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *PartInfo) GetCounts() map[string]uint32 {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+type MembersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`            // of a workflow, or of a call whose function answers with one
+	Known         []byte                 `protobuf:"bytes,2,opt,name=known,proto3" json:"known,omitempty"`      // bit i%8 of byte i/8: the client has member i
+	Timeout       int64                  `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds; 0: until the client goes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MembersRequest) Reset() {
+	*x = MembersRequest{}
+	mi := &file_messages_api_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MembersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MembersRequest) ProtoMessage() {}
+
+func (x *MembersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
+func (*MembersRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MembersRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MembersRequest) GetKnown() []byte {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
+func (x *MembersRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+type MembersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []*ListMember          `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"` // no more will come: Tasks/Result has the whole list, or the error
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MembersResponse) Reset() {
+	*x = MembersResponse{}
+	mi := &file_messages_api_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MembersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MembersResponse) ProtoMessage() {}
+
+func (x *MembersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
+func (*MembersResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MembersResponse) GetMembers() []*ListMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *MembersResponse) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+// ListMember is one element of the list that a workflow gives.
+type ListMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint32                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`  // from 0
+	Result        string                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"` // JSON text, as it stands in the list
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListMember) Reset() {
+	*x = ListMember{}
+	mi := &file_messages_api_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListMember) ProtoMessage() {}
+
+func (x *ListMember) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListMember.ProtoReflect.Descriptor instead.
+func (*ListMember) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListMember) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ListMember) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
 type RerunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`           // of the workflow that has ended
@@ -38,7 +417,7 @@ type RerunRequest struct {
 
 func (x *RerunRequest) Reset() {
 	*x = RerunRequest{}
-	mi := &file_messages_api_proto_msgTypes[0]
+	mi := &file_messages_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -50,7 +429,7 @@ func (x *RerunRequest) String() string {
 func (*RerunRequest) ProtoMessage() {}
 
 func (x *RerunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[0]
+	mi := &file_messages_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -63,7 +442,7 @@ func (x *RerunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunRequest.ProtoReflect.Descriptor instead.
 func (*RerunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{0}
+	return file_messages_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RerunRequest) GetId() string {
@@ -118,7 +497,7 @@ type SteerRequest struct {
 
 func (x *SteerRequest) Reset() {
 	*x = SteerRequest{}
-	mi := &file_messages_api_proto_msgTypes[1]
+	mi := &file_messages_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +509,7 @@ func (x *SteerRequest) String() string {
 func (*SteerRequest) ProtoMessage() {}
 
 func (x *SteerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[1]
+	mi := &file_messages_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +522,7 @@ func (x *SteerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SteerRequest.ProtoReflect.Descriptor instead.
 func (*SteerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{1}
+	return file_messages_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SteerRequest) GetId() string {
@@ -175,7 +554,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +566,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +579,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{2}
+	return file_messages_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AnswerRequest) GetId() string {
@@ -264,7 +643,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +655,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +668,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{3}
+	return file_messages_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -332,7 +711,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +723,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +736,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{4}
+	return file_messages_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -471,7 +850,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +862,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +875,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{5}
+	return file_messages_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -551,7 +930,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +942,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +955,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{6}
+	return file_messages_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -655,7 +1034,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +1046,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +1059,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{7}
+	return file_messages_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -734,7 +1113,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +1125,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +1138,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{8}
+	return file_messages_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -830,7 +1209,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +1221,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +1234,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{9}
+	return file_messages_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -897,7 +1276,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1288,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1301,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{10}
+	return file_messages_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -951,7 +1330,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1342,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1355,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{11}
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -1019,7 +1398,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1410,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1423,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{12}
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -1093,7 +1472,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1484,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1497,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{13}
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Gate) GetSocket() string {
@@ -1190,7 +1569,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1581,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1594,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{14}
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -1263,7 +1642,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1654,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1667,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{15}
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -1320,7 +1699,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1711,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1724,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{16}
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -1392,7 +1771,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1783,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1796,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -1439,7 +1818,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1830,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1843,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -1505,7 +1884,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1896,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1909,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -1557,7 +1936,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1948,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1961,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -1608,7 +1987,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1620,7 +1999,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1633,7 +2012,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -1655,7 +2034,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +2046,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +2059,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -1746,7 +2125,7 @@ type CallInfo struct {
 	Path          string                 `protobuf:"bytes,60,opt,name=path,proto3" json:"path,omitempty"`                                // of a step of a workflow: its part; empty: the root, or no step
 	Workflow      string                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                        // the workflow that the function answered with: the call ends as it does
 	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                            // of a workflow: events that it waits for
-	Progress      *Progress              `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`                        // what the running function said last, if it was asked for
+	Progress      *Progress              `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`                        // if it was asked for: what the running function said last; of a workflow, its steps that have ended and are known
 	IsWorkflow    bool                   `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"` // its one argument is a tree (messages/tree)
 	TraceId       string                 `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`           // of the trace that it belongs to; empty: it came without, and this node tells of none
 	unknownFields protoimpl.UnknownFields
@@ -1755,7 +2134,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +2146,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +2159,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CallInfo) GetId() string {
@@ -2088,7 +2467,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2479,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2492,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -2143,7 +2522,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2534,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2547,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -2216,7 +2595,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2607,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2620,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -2272,7 +2651,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2663,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2676,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -2344,7 +2723,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2735,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2748,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -2389,7 +2768,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2401,7 +2780,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2414,7 +2793,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -2443,7 +2822,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2834,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2847,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -2508,7 +2887,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2899,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2912,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -2554,7 +2933,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2945,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2958,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -2607,7 +2986,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2619,7 +2998,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2632,7 +3011,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -2665,7 +3044,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +3056,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +3069,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -2713,7 +3092,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +3104,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +3117,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Redriven) GetId() string {
@@ -2778,7 +3157,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +3169,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +3182,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -2822,7 +3201,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2834,7 +3213,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2847,7 +3226,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -2880,7 +3259,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +3271,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +3284,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -3025,7 +3404,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3416,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3429,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Sight) GetOwner() string {
@@ -3088,7 +3467,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3479,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3492,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -3178,7 +3557,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3569,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3582,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -3289,7 +3668,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3680,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3693,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -3361,7 +3740,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3752,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3765,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -3410,7 +3789,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3801,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3814,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -3491,7 +3870,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3503,7 +3882,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3516,7 +3895,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -3551,7 +3930,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3563,7 +3942,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3955,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -3618,7 +3997,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +4009,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +4022,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -3715,7 +4094,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +4106,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +4119,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -3790,7 +4169,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +4181,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +4194,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -3856,7 +4235,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3868,7 +4247,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3881,7 +4260,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -3911,7 +4290,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3923,7 +4302,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3936,7 +4315,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -3963,7 +4342,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3975,7 +4354,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3988,7 +4367,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -4015,7 +4394,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4027,7 +4406,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4040,7 +4419,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -4066,7 +4445,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4457,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4470,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -4126,7 +4505,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4138,7 +4517,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4151,7 +4530,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -4286,7 +4665,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4677,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4690,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -4388,7 +4767,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4779,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4792,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -4458,7 +4837,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4849,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4862,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -4582,7 +4961,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4594,7 +4973,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4607,7 +4986,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -4652,7 +5031,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +5043,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +5056,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -4723,7 +5102,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4735,7 +5114,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4748,7 +5127,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 type NetworkInfo struct {
@@ -4776,7 +5155,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +5167,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +5180,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -4929,7 +5308,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4941,7 +5320,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4954,7 +5333,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -5050,7 +5429,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5062,7 +5441,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5075,7 +5454,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -5112,7 +5491,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5124,7 +5503,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5137,7 +5516,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Explanation) GetId() string {
@@ -5257,7 +5636,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5269,7 +5648,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5282,7 +5661,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -5336,7 +5715,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5727,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5740,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Notice) GetChannel() string {
@@ -5472,7 +5851,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5484,7 +5863,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5497,7 +5876,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -5524,7 +5903,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5536,7 +5915,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5549,7 +5928,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -5576,7 +5955,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5588,7 +5967,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5601,7 +5980,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -5629,7 +6008,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5641,7 +6020,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5654,7 +6033,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -5692,7 +6071,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5704,7 +6083,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5717,7 +6096,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -5767,7 +6146,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5779,7 +6158,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5792,7 +6171,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -5827,7 +6206,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +6218,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +6231,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -5872,7 +6251,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5884,7 +6263,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5897,7 +6276,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -5923,7 +6302,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5935,7 +6314,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5948,7 +6327,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -5966,7 +6345,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5978,7 +6357,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5991,7 +6370,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 type ResumeRequest struct {
@@ -6002,7 +6381,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6014,7 +6393,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6027,7 +6406,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 type FinishUpgradeRequest struct {
@@ -6038,7 +6417,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6050,7 +6429,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6063,7 +6442,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 type LoginRequest struct {
@@ -6080,7 +6459,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6092,7 +6471,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6105,7 +6484,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -6163,7 +6542,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6175,7 +6554,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6188,7 +6567,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Credential) GetToken() string {
@@ -6227,7 +6606,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6239,7 +6618,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6252,7 +6631,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 type Identity struct {
@@ -6271,7 +6650,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6283,7 +6662,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6296,7 +6675,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Identity) GetUser() string {
@@ -6366,7 +6745,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6378,7 +6757,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6391,7 +6770,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -6426,7 +6805,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6438,7 +6817,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6451,7 +6830,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -6488,7 +6867,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6500,7 +6879,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6513,7 +6892,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -6561,7 +6940,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6573,7 +6952,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6586,7 +6965,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -6613,7 +6992,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6625,7 +7004,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6638,7 +7017,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -6663,7 +7042,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6675,7 +7054,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6688,7 +7067,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 type CheckClosingResponse struct {
@@ -6705,7 +7084,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6717,7 +7096,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6730,7 +7109,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -6788,7 +7167,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6800,7 +7179,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6813,7 +7192,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -6855,7 +7234,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6867,7 +7246,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6880,7 +7259,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -6911,7 +7290,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6923,7 +7302,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6936,7 +7315,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -6991,7 +7370,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7003,7 +7382,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7016,7 +7395,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -7041,7 +7420,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7053,7 +7432,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7066,7 +7445,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 type RotateResponse struct {
@@ -7079,7 +7458,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7091,7 +7470,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7104,7 +7483,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -7130,7 +7509,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7142,7 +7521,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7155,7 +7534,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -7175,7 +7554,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7187,7 +7566,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7200,7 +7579,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -7227,7 +7606,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7239,7 +7618,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7252,7 +7631,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -7278,7 +7657,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7290,7 +7669,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7303,7 +7682,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -7323,7 +7702,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7335,7 +7714,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7348,7 +7727,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -7374,7 +7753,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7386,7 +7765,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7399,7 +7778,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -7424,7 +7803,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7436,7 +7815,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7449,7 +7828,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -7516,7 +7895,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7528,7 +7907,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7541,7 +7920,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -7652,7 +8031,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7664,7 +8043,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7677,7 +8056,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -7707,7 +8086,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7719,7 +8098,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7732,7 +8111,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -7772,7 +8151,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7784,7 +8163,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7797,7 +8176,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -7859,7 +8238,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7871,7 +8250,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7884,7 +8263,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -7912,7 +8291,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7924,7 +8303,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7937,7 +8316,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -7973,7 +8352,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7985,7 +8364,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7998,7 +8377,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -8040,7 +8419,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8052,7 +8431,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8065,7 +8444,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -8138,7 +8517,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8150,7 +8529,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8163,7 +8542,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -8223,7 +8602,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8235,7 +8614,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8248,7 +8627,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -8313,7 +8692,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8325,7 +8704,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8338,7 +8717,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -8372,7 +8751,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8384,7 +8763,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8397,7 +8776,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -8425,7 +8804,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8437,7 +8816,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8450,7 +8829,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -8482,7 +8861,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8494,7 +8873,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8507,7 +8886,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 type DescribeResponse struct {
@@ -8519,7 +8898,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8531,7 +8910,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8544,7 +8923,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -8565,7 +8944,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8577,7 +8956,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8590,7 +8969,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *TableInfo) GetName() string {
@@ -8626,7 +9005,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8638,7 +9017,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8651,7 +9030,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -8686,7 +9065,37 @@ var File_messages_api_proto protoreflect.FileDescriptor
 
 const file_messages_api_proto_rawDesc = "" +
 	"\n" +
-	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"\x99\x01\n" +
+	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"N\n" +
+	"\x12GetWorkflowRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
+	"\x05steps\x18\x03 \x01(\bR\x05steps\"\x9d\x01\n" +
+	"\fWorkflowInfo\x12%\n" +
+	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x14\n" +
+	"\x05lines\x18\x02 \x03(\tR\x05lines\x12'\n" +
+	"\x05parts\x18\x03 \x03(\v2\x11.flow.v1.PartInfoR\x05parts\x12'\n" +
+	"\x05steps\x18\x04 \x03(\v2\x11.flow.v1.PartInfoR\x05steps\"\xe6\x01\n" +
+	"\bPartInfo\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06socket\x18\x03 \x01(\tR\x06socket\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
+	"\x04call\x18\x05 \x01(\tR\x04call\x125\n" +
+	"\x06counts\x18\x06 \x03(\v2\x1d.flow.v1.PartInfo.CountsEntryR\x06counts\x1a9\n" +
+	"\vCountsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"P\n" +
+	"\x0eMembersRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05known\x18\x02 \x01(\fR\x05known\x12\x18\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\"V\n" +
+	"\x0fMembersResponse\x12-\n" +
+	"\amembers\x18\x01 \x03(\v2\x13.flow.v1.ListMemberR\amembers\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\":\n" +
+	"\n" +
+	"ListMember\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x16\n" +
+	"\x06result\x18\x02 \x01(\tR\x06result\"\x99\x01\n" +
 	"\fRerunRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x17\n" +
@@ -9455,12 +9864,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Join\x12\x14.flow.v1.JoinRequest\x1a\x15.flow.v1.JoinResponse\x12B\n" +
 	"\tListAudit\x12\x19.flow.v1.ListAuditRequest\x1a\x1a.flow.v1.ListAuditResponse\x129\n" +
 	"\x06Rotate\x12\x16.flow.v1.RotateRequest\x1a\x17.flow.v1.RotateResponse\x12K\n" +
-	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\xe0\x01\n" +
+	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\x8e\x03\n" +
 	"\tWorkflows\x127\n" +
 	"\x05Rerun\x12\x15.flow.v1.RerunRequest\x1a\x17.flow.v1.SubmitResponse\x121\n" +
 	"\x05Pause\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x122\n" +
 	"\x06Resume\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x123\n" +
-	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo2\x84\x01\n" +
+	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo\x129\n" +
+	"\x03Get\x12\x1b.flow.v1.GetWorkflowRequest\x1a\x15.flow.v1.WorkflowInfo\x123\n" +
+	"\x05Check\x12\x13.flow.v1.RunRequest\x1a\x15.flow.v1.WorkflowInfo\x12<\n" +
+	"\aMembers\x12\x17.flow.v1.MembersRequest\x1a\x18.flow.v1.MembersResponse2\x84\x01\n" +
 	"\x06Tables\x129\n" +
 	"\x06Select\x12\x16.flow.v1.SelectRequest\x1a\x17.flow.v1.SelectResponse\x12?\n" +
 	"\bDescribe\x12\x18.flow.v1.DescribeRequest\x1a\x19.flow.v1.DescribeResponse2\xb3\x01\n" +
@@ -9481,352 +9893,370 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 123)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
 var file_messages_api_proto_goTypes = []any{
-	(*RerunRequest)(nil),          // 0: flow.v1.RerunRequest
-	(*SteerRequest)(nil),          // 1: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),         // 2: flow.v1.AnswerRequest
-	(*Position)(nil),              // 3: flow.v1.Position
-	(*RunRequest)(nil),            // 4: flow.v1.RunRequest
-	(*SubmitResponse)(nil),        // 5: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),    // 6: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),   // 7: flow.v1.SubmitBatchResponse
-	(*PublishRequest)(nil),        // 8: flow.v1.PublishRequest
-	(*PublishResponse)(nil),       // 9: flow.v1.PublishResponse
-	(*PublishedCall)(nil),         // 10: flow.v1.PublishedCall
-	(*StreamRequest)(nil),         // 11: flow.v1.StreamRequest
-	(*StreamResponse)(nil),        // 12: flow.v1.StreamResponse
-	(*Gate)(nil),                  // 13: flow.v1.Gate
-	(*GateInput)(nil),             // 14: flow.v1.GateInput
-	(*ResultRequest)(nil),         // 15: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),        // 16: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),       // 17: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),        // 18: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),     // 19: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),    // 20: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),   // 21: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),         // 22: flow.v1.CancelledCall
-	(*CallInfo)(nil),              // 23: flow.v1.CallInfo
-	(*Progress)(nil),              // 24: flow.v1.Progress
-	(*ListDeadRequest)(nil),       // 25: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),      // 26: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),              // 27: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),        // 28: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),       // 29: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),      // 30: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),     // 31: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),           // 32: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),    // 33: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),   // 34: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),              // 35: flow.v1.Redriven
-	(*DropDeadRequest)(nil),       // 36: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),      // 37: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),      // 38: flow.v1.ListCallsRequest
-	(*Sight)(nil),                 // 39: flow.v1.Sight
-	(*ListCallsResponse)(nil),     // 40: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),      // 41: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),     // 42: flow.v1.FindCallsResponse
-	(*CreateRequest)(nil),         // 43: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),         // 44: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),         // 45: flow.v1.DeleteRequest
-	(*GetRequest)(nil),            // 46: flow.v1.GetRequest
-	(*ObjectResponse)(nil),        // 47: flow.v1.ObjectResponse
-	(*ListRequest)(nil),           // 48: flow.v1.ListRequest
-	(*ListResponse)(nil),          // 49: flow.v1.ListResponse
-	(*ControlRequest)(nil),        // 50: flow.v1.ControlRequest
-	(*InspectRequest)(nil),        // 51: flow.v1.InspectRequest
-	(*InspectResponse)(nil),       // 52: flow.v1.InspectResponse
-	(*ListSchedulesRequest)(nil),  // 53: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil), // 54: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),          // 55: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),       // 56: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),      // 57: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),            // 58: flow.v1.FlowSocket
-	(*SocketFigures)(nil),         // 59: flow.v1.SocketFigures
-	(*FlowPlug)(nil),              // 60: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),     // 61: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),           // 62: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),             // 63: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),        // 64: flow.v1.ExplainRequest
-	(*Explanation)(nil),           // 65: flow.v1.Explanation
-	(*ListenRequest)(nil),         // 66: flow.v1.ListenRequest
-	(*Notice)(nil),                // 67: flow.v1.Notice
-	(*LogsRequest)(nil),           // 68: flow.v1.LogsRequest
-	(*LogsResponse)(nil),          // 69: flow.v1.LogsResponse
-	(*AttemptLog)(nil),            // 70: flow.v1.AttemptLog
-	(*FollowRequest)(nil),         // 71: flow.v1.FollowRequest
-	(*LogPiece)(nil),              // 72: flow.v1.LogPiece
-	(*LogPlace)(nil),              // 73: flow.v1.LogPlace
-	(*BackupRequest)(nil),         // 74: flow.v1.BackupRequest
-	(*BackupPiece)(nil),           // 75: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),     // 76: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),          // 77: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),         // 78: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),  // 79: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),          // 80: flow.v1.LoginRequest
-	(*Credential)(nil),            // 81: flow.v1.Credential
-	(*WhoAmIRequest)(nil),         // 82: flow.v1.WhoAmIRequest
-	(*Identity)(nil),              // 83: flow.v1.Identity
-	(*CanRequest)(nil),            // 84: flow.v1.CanRequest
-	(*CanResponse)(nil),           // 85: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),       // 86: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),   // 87: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),  // 88: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),   // 89: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),  // 90: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),               // 91: flow.v1.Visitor
-	(*ClosingNote)(nil),           // 92: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),      // 93: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),     // 94: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),         // 95: flow.v1.RotateRequest
-	(*RotateResponse)(nil),        // 96: flow.v1.RotateResponse
-	(*InviteRequest)(nil),         // 97: flow.v1.InviteRequest
-	(*Invitation)(nil),            // 98: flow.v1.Invitation
-	(*JoinRequest)(nil),           // 99: flow.v1.JoinRequest
-	(*JoinResponse)(nil),          // 100: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),      // 101: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),     // 102: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),             // 103: flow.v1.NodeSlots
-	(*SlotInfo)(nil),              // 104: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),     // 105: flow.v1.GetHistoryRequest
-	(*History)(nil),               // 106: flow.v1.History
-	(*Minute)(nil),                // 107: flow.v1.Minute
-	(*ExportRequest)(nil),         // 108: flow.v1.ExportRequest
-	(*ExportResponse)(nil),        // 109: flow.v1.ExportResponse
-	(*Seen)(nil),                  // 110: flow.v1.Seen
-	(*ComposeRequest)(nil),        // 111: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),           // 112: flow.v1.ComposePlan
-	(*ComposeChange)(nil),         // 113: flow.v1.ComposeChange
-	(*ComposeValue)(nil),          // 114: flow.v1.ComposeValue
-	(*SelectRequest)(nil),         // 115: flow.v1.SelectRequest
-	(*SelectResponse)(nil),        // 116: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),       // 117: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),      // 118: flow.v1.DescribeResponse
-	(*TableInfo)(nil),             // 119: flow.v1.TableInfo
-	(*ColumnInfo)(nil),            // 120: flow.v1.ColumnInfo
-	nil,                           // 121: flow.v1.RunRequest.NamedEntry
-	nil,                           // 122: flow.v1.PatchDeadRequest.SetEntry
-	(*ErrorInfo)(nil),             // 123: flow.v1.ErrorInfo
-	(*Arrival)(nil),               // 124: flow.v1.Arrival
-	(*Failure)(nil),               // 125: flow.v1.Failure
-	(*Event)(nil),                 // 126: flow.v1.Event
-	(*Arguments)(nil),             // 127: flow.v1.Arguments
-	(*Awaited)(nil),               // 128: flow.v1.Awaited
-	(*Object)(nil),                // 129: flow.v1.Object
-	(Kind)(0),                     // 130: flow.v1.Kind
-	(*Processor)(nil),             // 131: flow.v1.Processor
-	(*Function)(nil),              // 132: flow.v1.Function
-	(*SinkProgress)(nil),          // 133: flow.v1.SinkProgress
-	(*Audited)(nil),               // 134: flow.v1.Audited
+	(*GetWorkflowRequest)(nil),    // 0: flow.v1.GetWorkflowRequest
+	(*WorkflowInfo)(nil),          // 1: flow.v1.WorkflowInfo
+	(*PartInfo)(nil),              // 2: flow.v1.PartInfo
+	(*MembersRequest)(nil),        // 3: flow.v1.MembersRequest
+	(*MembersResponse)(nil),       // 4: flow.v1.MembersResponse
+	(*ListMember)(nil),            // 5: flow.v1.ListMember
+	(*RerunRequest)(nil),          // 6: flow.v1.RerunRequest
+	(*SteerRequest)(nil),          // 7: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),         // 8: flow.v1.AnswerRequest
+	(*Position)(nil),              // 9: flow.v1.Position
+	(*RunRequest)(nil),            // 10: flow.v1.RunRequest
+	(*SubmitResponse)(nil),        // 11: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),    // 12: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),   // 13: flow.v1.SubmitBatchResponse
+	(*PublishRequest)(nil),        // 14: flow.v1.PublishRequest
+	(*PublishResponse)(nil),       // 15: flow.v1.PublishResponse
+	(*PublishedCall)(nil),         // 16: flow.v1.PublishedCall
+	(*StreamRequest)(nil),         // 17: flow.v1.StreamRequest
+	(*StreamResponse)(nil),        // 18: flow.v1.StreamResponse
+	(*Gate)(nil),                  // 19: flow.v1.Gate
+	(*GateInput)(nil),             // 20: flow.v1.GateInput
+	(*ResultRequest)(nil),         // 21: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),        // 22: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),       // 23: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),        // 24: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),     // 25: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),    // 26: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),   // 27: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),         // 28: flow.v1.CancelledCall
+	(*CallInfo)(nil),              // 29: flow.v1.CallInfo
+	(*Progress)(nil),              // 30: flow.v1.Progress
+	(*ListDeadRequest)(nil),       // 31: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),      // 32: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),              // 33: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),        // 34: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),       // 35: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),      // 36: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),     // 37: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),           // 38: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),    // 39: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),   // 40: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),              // 41: flow.v1.Redriven
+	(*DropDeadRequest)(nil),       // 42: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),      // 43: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),      // 44: flow.v1.ListCallsRequest
+	(*Sight)(nil),                 // 45: flow.v1.Sight
+	(*ListCallsResponse)(nil),     // 46: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),      // 47: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),     // 48: flow.v1.FindCallsResponse
+	(*CreateRequest)(nil),         // 49: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),         // 50: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),         // 51: flow.v1.DeleteRequest
+	(*GetRequest)(nil),            // 52: flow.v1.GetRequest
+	(*ObjectResponse)(nil),        // 53: flow.v1.ObjectResponse
+	(*ListRequest)(nil),           // 54: flow.v1.ListRequest
+	(*ListResponse)(nil),          // 55: flow.v1.ListResponse
+	(*ControlRequest)(nil),        // 56: flow.v1.ControlRequest
+	(*InspectRequest)(nil),        // 57: flow.v1.InspectRequest
+	(*InspectResponse)(nil),       // 58: flow.v1.InspectResponse
+	(*ListSchedulesRequest)(nil),  // 59: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil), // 60: flow.v1.ListSchedulesResponse
+	(*ScheduleInfo)(nil),          // 61: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),       // 62: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),      // 63: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),            // 64: flow.v1.FlowSocket
+	(*SocketFigures)(nil),         // 65: flow.v1.SocketFigures
+	(*FlowPlug)(nil),              // 66: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),     // 67: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),           // 68: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),             // 69: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),        // 70: flow.v1.ExplainRequest
+	(*Explanation)(nil),           // 71: flow.v1.Explanation
+	(*ListenRequest)(nil),         // 72: flow.v1.ListenRequest
+	(*Notice)(nil),                // 73: flow.v1.Notice
+	(*LogsRequest)(nil),           // 74: flow.v1.LogsRequest
+	(*LogsResponse)(nil),          // 75: flow.v1.LogsResponse
+	(*AttemptLog)(nil),            // 76: flow.v1.AttemptLog
+	(*FollowRequest)(nil),         // 77: flow.v1.FollowRequest
+	(*LogPiece)(nil),              // 78: flow.v1.LogPiece
+	(*LogPlace)(nil),              // 79: flow.v1.LogPlace
+	(*BackupRequest)(nil),         // 80: flow.v1.BackupRequest
+	(*BackupPiece)(nil),           // 81: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),     // 82: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),          // 83: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),         // 84: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),  // 85: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),          // 86: flow.v1.LoginRequest
+	(*Credential)(nil),            // 87: flow.v1.Credential
+	(*WhoAmIRequest)(nil),         // 88: flow.v1.WhoAmIRequest
+	(*Identity)(nil),              // 89: flow.v1.Identity
+	(*CanRequest)(nil),            // 90: flow.v1.CanRequest
+	(*CanResponse)(nil),           // 91: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),       // 92: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),   // 93: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),  // 94: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),   // 95: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),  // 96: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),               // 97: flow.v1.Visitor
+	(*ClosingNote)(nil),           // 98: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),      // 99: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),     // 100: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),         // 101: flow.v1.RotateRequest
+	(*RotateResponse)(nil),        // 102: flow.v1.RotateResponse
+	(*InviteRequest)(nil),         // 103: flow.v1.InviteRequest
+	(*Invitation)(nil),            // 104: flow.v1.Invitation
+	(*JoinRequest)(nil),           // 105: flow.v1.JoinRequest
+	(*JoinResponse)(nil),          // 106: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),      // 107: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),     // 108: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),             // 109: flow.v1.NodeSlots
+	(*SlotInfo)(nil),              // 110: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),     // 111: flow.v1.GetHistoryRequest
+	(*History)(nil),               // 112: flow.v1.History
+	(*Minute)(nil),                // 113: flow.v1.Minute
+	(*ExportRequest)(nil),         // 114: flow.v1.ExportRequest
+	(*ExportResponse)(nil),        // 115: flow.v1.ExportResponse
+	(*Seen)(nil),                  // 116: flow.v1.Seen
+	(*ComposeRequest)(nil),        // 117: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),           // 118: flow.v1.ComposePlan
+	(*ComposeChange)(nil),         // 119: flow.v1.ComposeChange
+	(*ComposeValue)(nil),          // 120: flow.v1.ComposeValue
+	(*SelectRequest)(nil),         // 121: flow.v1.SelectRequest
+	(*SelectResponse)(nil),        // 122: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),       // 123: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),      // 124: flow.v1.DescribeResponse
+	(*TableInfo)(nil),             // 125: flow.v1.TableInfo
+	(*ColumnInfo)(nil),            // 126: flow.v1.ColumnInfo
+	nil,                           // 127: flow.v1.PartInfo.CountsEntry
+	nil,                           // 128: flow.v1.RunRequest.NamedEntry
+	nil,                           // 129: flow.v1.PatchDeadRequest.SetEntry
+	(*ErrorInfo)(nil),             // 130: flow.v1.ErrorInfo
+	(*Arrival)(nil),               // 131: flow.v1.Arrival
+	(*Failure)(nil),               // 132: flow.v1.Failure
+	(*Event)(nil),                 // 133: flow.v1.Event
+	(*Arguments)(nil),             // 134: flow.v1.Arguments
+	(*Awaited)(nil),               // 135: flow.v1.Awaited
+	(*Object)(nil),                // 136: flow.v1.Object
+	(Kind)(0),                     // 137: flow.v1.Kind
+	(*Processor)(nil),             // 138: flow.v1.Processor
+	(*Function)(nil),              // 139: flow.v1.Function
+	(*SinkProgress)(nil),          // 140: flow.v1.SinkProgress
+	(*Audited)(nil),               // 141: flow.v1.Audited
 }
 var file_messages_api_proto_depIdxs = []int32{
-	121, // 0: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	3,   // 1: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	3,   // 2: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	10,  // 3: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	3,   // 4: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	4,   // 5: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	11,  // 6: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	23,  // 7: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	123, // 8: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	12,  // 9: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	14,  // 10: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	124, // 11: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	23,  // 12: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	3,   // 13: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	22,  // 14: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	123, // 15: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	125, // 16: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	126, // 17: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	127, // 18: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	3,   // 19: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	128, // 20: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	24,  // 21: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	27,  // 22: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	23,  // 23: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	122, // 24: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	32,  // 25: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	123, // 26: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	35,  // 27: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	123, // 28: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	3,   // 29: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	39,  // 30: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	23,  // 31: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	3,   // 32: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	23,  // 33: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	129, // 34: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	130, // 35: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	129, // 36: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	130, // 37: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	130, // 38: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	3,   // 39: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	129, // 40: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	3,   // 41: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	129, // 42: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	129, // 43: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	13,  // 44: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	130, // 45: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	3,   // 46: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	129, // 47: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	3,   // 48: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	131, // 49: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	132, // 50: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	55,  // 51: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	58,  // 52: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	60,  // 53: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	59,  // 54: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	65,  // 55: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	14,  // 56: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	129, // 57: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	63,  // 58: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	133, // 59: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	23,  // 60: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	70,  // 61: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	73,  // 62: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	73,  // 63: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	23,  // 64: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	3,   // 65: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	91,  // 66: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	92,  // 67: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	92,  // 68: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	130, // 69: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	134, // 70: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	103, // 71: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	104, // 72: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	107, // 73: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	110, // 74: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	3,   // 75: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	130, // 76: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	110, // 77: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	113, // 78: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	3,   // 79: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	130, // 80: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	114, // 81: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	119, // 82: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	120, // 83: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	4,   // 84: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	4,   // 85: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	6,   // 86: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	8,   // 87: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	11,  // 88: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	15,  // 89: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	16,  // 90: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	18,  // 91: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	38,  // 92: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	41,  // 93: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	19,  // 94: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	20,  // 95: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	25,  // 96: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	28,  // 97: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	29,  // 98: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	30,  // 99: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	33,  // 100: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	36,  // 101: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	64,  // 102: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	66,  // 103: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	68,  // 104: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	71,  // 105: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	43,  // 106: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	44,  // 107: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	45,  // 108: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	46,  // 109: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	48,  // 110: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	46,  // 111: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	50,  // 112: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	51,  // 113: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	53,  // 114: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	56,  // 115: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	61,  // 116: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	101, // 117: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	105, // 118: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	74,  // 119: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	76,  // 120: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	77,  // 121: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	78,  // 122: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	79,  // 123: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	80,  // 124: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	82,  // 125: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	84,  // 126: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	86,  // 127: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	87,  // 128: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	97,  // 129: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	99,  // 130: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	93,  // 131: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	95,  // 132: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	89,  // 133: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	0,   // 134: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	1,   // 135: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	1,   // 136: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	2,   // 137: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	115, // 138: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	117, // 139: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	108, // 140: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	111, // 141: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	111, // 142: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	23,  // 143: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	5,   // 144: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	7,   // 145: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	9,   // 146: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	12,  // 147: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	23,  // 148: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	17,  // 149: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	23,  // 150: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	40,  // 151: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	42,  // 152: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	23,  // 153: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	21,  // 154: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	26,  // 155: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	27,  // 156: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	27,  // 157: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	31,  // 158: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	34,  // 159: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	37,  // 160: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	65,  // 161: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	67,  // 162: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	69,  // 163: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	72,  // 164: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	47,  // 165: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	47,  // 166: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	47,  // 167: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	47,  // 168: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	49,  // 169: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	47,  // 170: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	47,  // 171: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	52,  // 172: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	54,  // 173: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	57,  // 174: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	62,  // 175: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	102, // 176: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	106, // 177: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	75,  // 178: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	47,  // 179: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	47,  // 180: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	47,  // 181: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	47,  // 182: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	81,  // 183: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	83,  // 184: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	85,  // 185: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	81,  // 186: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	88,  // 187: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	98,  // 188: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	100, // 189: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	94,  // 190: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	96,  // 191: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	90,  // 192: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	5,   // 193: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	23,  // 194: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	23,  // 195: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	23,  // 196: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	116, // 197: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	118, // 198: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	109, // 199: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	112, // 200: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	112, // 201: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	143, // [143:202] is the sub-list for method output_type
-	84,  // [84:143] is the sub-list for method input_type
-	84,  // [84:84] is the sub-list for extension type_name
-	84,  // [84:84] is the sub-list for extension extendee
-	0,   // [0:84] is the sub-list for field type_name
+	29,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
+	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
+	127, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	5,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	128, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	9,   // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	9,   // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	16,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	9,   // 9: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	10,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	17,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	29,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	130, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	18,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	20,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	131, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	29,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	9,   // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	28,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	130, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	132, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	133, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	134, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	9,   // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	135, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	30,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	33,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	29,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	129, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	38,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	130, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	41,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	130, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	9,   // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	45,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	29,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	9,   // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	29,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	136, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	137, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	136, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	137, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	137, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	9,   // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	136, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	9,   // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	136, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	136, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	19,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	137, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	9,   // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	136, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	9,   // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	138, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	139, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	61,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	64,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	66,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	65,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	71,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	20,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	136, // 62: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	69,  // 63: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	140, // 64: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	29,  // 65: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	76,  // 66: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	79,  // 67: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	79,  // 68: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	29,  // 69: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	9,   // 70: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	97,  // 71: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	98,  // 72: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	98,  // 73: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	137, // 74: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	141, // 75: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	109, // 76: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	110, // 77: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	113, // 78: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	116, // 79: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	9,   // 80: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	137, // 81: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	116, // 82: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	119, // 83: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	9,   // 84: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	137, // 85: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	120, // 86: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	125, // 87: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	126, // 88: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	10,  // 89: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	10,  // 90: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	12,  // 91: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	14,  // 92: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	17,  // 93: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	21,  // 94: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	22,  // 95: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	24,  // 96: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	44,  // 97: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	47,  // 98: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	25,  // 99: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	26,  // 100: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	31,  // 101: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	34,  // 102: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	35,  // 103: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	36,  // 104: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	39,  // 105: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	42,  // 106: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	70,  // 107: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	72,  // 108: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	74,  // 109: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	77,  // 110: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	49,  // 111: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	50,  // 112: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	51,  // 113: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	52,  // 114: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	54,  // 115: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	52,  // 116: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	56,  // 117: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	57,  // 118: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	59,  // 119: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	62,  // 120: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	67,  // 121: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	107, // 122: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	111, // 123: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	80,  // 124: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	82,  // 125: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	83,  // 126: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	84,  // 127: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	85,  // 128: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	86,  // 129: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	88,  // 130: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	90,  // 131: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	92,  // 132: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	93,  // 133: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	103, // 134: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	105, // 135: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	99,  // 136: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	101, // 137: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	95,  // 138: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	6,   // 139: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	7,   // 140: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	7,   // 141: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	8,   // 142: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	0,   // 143: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	10,  // 144: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	3,   // 145: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	121, // 146: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	123, // 147: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	114, // 148: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	117, // 149: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	117, // 150: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	29,  // 151: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	11,  // 152: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	13,  // 153: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	15,  // 154: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	18,  // 155: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	29,  // 156: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	23,  // 157: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	29,  // 158: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	46,  // 159: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	48,  // 160: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	29,  // 161: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	27,  // 162: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	32,  // 163: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	33,  // 164: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	33,  // 165: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	37,  // 166: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	40,  // 167: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	43,  // 168: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	71,  // 169: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	73,  // 170: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	75,  // 171: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	78,  // 172: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	53,  // 173: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	53,  // 174: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	53,  // 175: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	53,  // 176: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	55,  // 177: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	53,  // 178: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	53,  // 179: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	58,  // 180: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	60,  // 181: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	63,  // 182: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	68,  // 183: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	108, // 184: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	112, // 185: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	81,  // 186: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	53,  // 187: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	53,  // 188: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	53,  // 189: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	53,  // 190: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	87,  // 191: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	89,  // 192: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	91,  // 193: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	87,  // 194: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	94,  // 195: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	104, // 196: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	106, // 197: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	100, // 198: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	102, // 199: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	96,  // 200: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	11,  // 201: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	29,  // 202: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	29,  // 203: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	29,  // 204: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	1,   // 205: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 206: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	4,   // 207: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	122, // 208: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	124, // 209: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	115, // 210: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	118, // 211: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	118, // 212: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	151, // [151:213] is the sub-list for method output_type
+	89,  // [89:151] is the sub-list for method input_type
+	89,  // [89:89] is the sub-list for extension type_name
+	89,  // [89:89] is the sub-list for extension extendee
+	0,   // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -9836,18 +10266,18 @@ func file_messages_api_proto_init() {
 	}
 	file_messages_commands_proto_init()
 	file_messages_model_proto_init()
-	file_messages_api_proto_msgTypes[0].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[2].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[4].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[6].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[8].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[23].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[10].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   123,
+			NumMessages:   130,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

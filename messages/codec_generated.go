@@ -137,6 +137,10 @@ func appendFailure(b []byte, m *Failure) []byte {
 	b = wire.Bytes(b, 5, m.Path)
 	b = wire.Bytes(b, 6, m.Call)
 	b = wire.Number(b, 7, m.RetryAfter)
+	b = wire.Bytes(b, 8, m.Args)
+	b = wire.Bytes(b, 9, m.Node)
+	b = wire.Bytes(b, 10, m.Commit)
+	b = wire.Number(b, 11, m.Attempt)
 	return append(b, m.unknownFields...)
 }
 
@@ -145,7 +149,7 @@ func validFailure(m *Failure) bool {
 		return true
 	}
 	return wire.Valid(m.Bases...) &&
-		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall())
+		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall(), m.GetArgs(), m.GetNode(), m.GetCommit())
 }
 
 func appendCompleteBatch(b []byte, m *CompleteBatch) []byte {

@@ -514,6 +514,10 @@ type Failure struct {
 	Path          string                 `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`                                // of a workflow: the part that failed; empty: the root
 	Call          string                 `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`                                // of a workflow: id of the call that failed; empty: none did
 	RetryAfter    int64                  `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // milliseconds: the function asked to be tried again then; 0: as the retry policy says
+	Args          string                 `protobuf:"bytes,8,opt,name=args,proto3" json:"args,omitempty"`                                // of an exception: its arguments as a JSON list; empty: just the message, or they are no JSON or too long
+	Node          string                 `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`                                // of a workflow: where the call ran that failed
+	Commit        string                 `protobuf:"bytes,10,opt,name=commit,proto3" json:"commit,omitempty"`                           // of a workflow: the code that this call ran
+	Attempt       uint32                 `protobuf:"varint,11,opt,name=attempt,proto3" json:"attempt,omitempty"`                        // of a workflow: this call's last attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,6 +597,34 @@ func (x *Failure) GetCall() string {
 func (x *Failure) GetRetryAfter() int64 {
 	if x != nil {
 		return x.RetryAfter
+	}
+	return 0
+}
+
+func (x *Failure) GetArgs() string {
+	if x != nil {
+		return x.Args
+	}
+	return ""
+}
+
+func (x *Failure) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Failure) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *Failure) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
 	}
 	return 0
 }
@@ -2713,6 +2745,7 @@ type StartWorkflow struct {
 	OnError       uint32                 `protobuf:"varint,4,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"` // number of the part that begins when it has failed; 0: there is none
 	Rerun         *Rerun                 `protobuf:"bytes,5,opt,name=rerun,proto3" json:"rerun,omitempty"`                     // unset: all of it runs
 	Pinned        uint64                 `protobuf:"varint,6,opt,name=pinned,proto3" json:"pinned,omitempty"`                  // index of the model's log as of which it was read: its steps run the code that served then; 0: today's
+	Packed        []byte                 `protobuf:"bytes,7,opt,name=packed,proto3" json:"packed,omitempty"`                   // in place of parts that fit no command: reference of a large value, which is protobuf Parts
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2787,6 +2820,13 @@ func (x *StartWorkflow) GetPinned() uint64 {
 		return x.Pinned
 	}
 	return 0
+}
+
+func (x *StartWorkflow) GetPacked() []byte {
+	if x != nil {
+		return x.Packed
+	}
+	return nil
 }
 
 // Rerun says what a workflow takes over from one that has ended, of the same tree.
@@ -8102,7 +8142,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"NamedValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xb4\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x8e\x02\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -8111,7 +8151,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04path\x18\x05 \x01(\tR\x04path\x12\x12\n" +
 	"\x04call\x18\x06 \x01(\tR\x04call\x12\x1f\n" +
 	"\vretry_after\x18\a \x01(\x03R\n" +
-	"retryAfter\"q\n" +
+	"retryAfter\x12\x12\n" +
+	"\x04args\x18\b \x01(\tR\x04args\x12\x12\n" +
+	"\x04node\x18\t \x01(\tR\x04node\x12\x16\n" +
+	"\x06commit\x18\n" +
+	" \x01(\tR\x06commit\x12\x18\n" +
+	"\aattempt\x18\v \x01(\rR\aattempt\"q\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
@@ -8338,14 +8383,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x11 \x01(\x03R\x04time\x12\x14\n" +
 	"\x05event\x18\x12 \x01(\tR\x05event\x12\x14\n" +
 	"\x05gives\x18\x13 \x01(\tR\x05gives\x12+\n" +
-	"\x06policy\x18\x14 \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\"\xd5\x01\n" +
+	"\x06policy\x18\x14 \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\"\xed\x01\n" +
 	"\rStartWorkflow\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +
 	"\x05parts\x18\x03 \x03(\v2\r.flow.v1.PartR\x05parts\x12\x19\n" +
 	"\bon_error\x18\x04 \x01(\rR\aonError\x12$\n" +
 	"\x05rerun\x18\x05 \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x16\n" +
-	"\x06pinned\x18\x06 \x01(\x04R\x06pinned:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"}\n" +
+	"\x06pinned\x18\x06 \x01(\x04R\x06pinned\x12\x16\n" +
+	"\x06packed\x18\a \x01(\fR\x06packed:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"}\n" +
 	"\x05Rerun\x12\x0e\n" +
 	"\x02of\x18\x01 \x01(\fR\x02of\x12\"\n" +
 	"\x04from\x18\x02 \x03(\v2\x0e.flow.v1.PlaceR\x04from\x12\x19\n" +

@@ -18,3 +18,6 @@ func isNamed(class, name string) bool {
 	outside, found := strings.CutSuffix(class, name)
 	return found && (outside == "" || strings.HasSuffix(outside, "."))
 }
+
+// MaxErrorArgs bounds the arguments of an exception, as JSON. Longer ones are not kept.
+const MaxErrorArgs = 4096

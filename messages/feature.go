@@ -37,6 +37,8 @@ package messages
 //	6  types: arguments keep the types that their functions declare
 //	   schedulers: there are several, and slots are placed by scheduler, memory and preferred node
 //	   accounts: processors have privileges and secret files, the network lists repositories, and tokens in use last
+//	   origins: steps name the call whose result came in; failures keep an exception's arguments, and where a step ran
+//	   large trees: parts that fit no command go ahead of it as a large value
 const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -134,3 +136,10 @@ const LevelSchedulers = 6
 // LevelAccounts is the level from which on processors have privileges and secret files, the network has a list of
 // repositories, and the end of a token moves on while it is used.
 const LevelAccounts = 6
+
+// LevelStepOrigins is the level from which on a step names the call whose result came in, and a failure keeps the
+// arguments of its exception, says where its step ran, and words the failed members of a list as "member 7 (…)".
+const LevelStepOrigins = 6
+
+// LevelLargeTrees is the level from which on the parts of a workflow may come as a large value.
+const LevelLargeTrees = 6

@@ -247,6 +247,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Sinks
 	//	*QueryRequest_Waiting
 	//	*QueryRequest_Standings
+	//	*QueryRequest_Workflow
 	Query         isQueryRequest_Query `protobuf_oneof:"query"`
 	Skip          int64                `protobuf:"varint,6,opt,name=skip,proto3" json:"skip,omitempty"` // with list: rows to pass over, behind the page token
 	unknownFields protoimpl.UnknownFields
@@ -430,6 +431,15 @@ func (x *QueryRequest) GetStandings() *StandingsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetWorkflow() *WorkflowQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Workflow); ok {
+			return x.Workflow
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetSkip() int64 {
 	if x != nil {
 		return x.Skip
@@ -497,6 +507,10 @@ type QueryRequest_Standings struct {
 	Standings *StandingsQuery `protobuf:"bytes,62,opt,name=standings,proto3,oneof"`
 }
 
+type QueryRequest_Workflow struct {
+	Workflow *WorkflowQuery `protobuf:"bytes,71,opt,name=workflow,proto3,oneof"`
+}
+
 func (*QueryRequest_Call) isQueryRequest_Query() {}
 
 func (*QueryRequest_List) isQueryRequest_Query() {}
@@ -524,6 +538,8 @@ func (*QueryRequest_Sinks) isQueryRequest_Query() {}
 func (*QueryRequest_Waiting) isQueryRequest_Query() {}
 
 func (*QueryRequest_Standings) isQueryRequest_Query() {}
+
+func (*QueryRequest_Workflow) isQueryRequest_Query() {}
 
 // FindQuery asks for calls of a list by what no list is sorted by.
 type FindQuery struct {
@@ -790,6 +806,212 @@ func (x *Standing) GetCalls() int64 {
 	return 0
 }
 
+// WorkflowQuery asks what a partition keeps of a workflow beside its call.
+type WorkflowQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Members       bool                   `protobuf:"varint,2,opt,name=members,proto3" json:"members,omitempty"` // members of its result, in place of its progress
+	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`      // as in MembersRequest
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkflowQuery) Reset() {
+	*x = WorkflowQuery{}
+	mi := &file_messages_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkflowQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkflowQuery) ProtoMessage() {}
+
+func (x *WorkflowQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkflowQuery.ProtoReflect.Descriptor instead.
+func (*WorkflowQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *WorkflowQuery) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *WorkflowQuery) GetMembers() bool {
+	if x != nil {
+		return x.Members
+	}
+	return false
+}
+
+func (x *WorkflowQuery) GetKnown() []byte {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
+type WorkflowStanding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	State         CallState              `protobuf:"varint,1,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
+	Progress      *Progress              `protobuf:"bytes,2,opt,name=progress,proto3" json:"progress,omitempty"`                                                                                      // steps that have ended, and that are known
+	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path
+	Members       []*KeptMember          `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkflowStanding) Reset() {
+	*x = WorkflowStanding{}
+	mi := &file_messages_peer_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkflowStanding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkflowStanding) ProtoMessage() {}
+
+func (x *WorkflowStanding) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkflowStanding.ProtoReflect.Descriptor instead.
+func (*WorkflowStanding) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *WorkflowStanding) GetState() CallState {
+	if x != nil {
+		return x.State
+	}
+	return CallState_CALL_UNSPECIFIED
+}
+
+func (x *WorkflowStanding) GetProgress() *Progress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+func (x *WorkflowStanding) GetToCome() map[string]uint32 {
+	if x != nil {
+		return x.ToCome
+	}
+	return nil
+}
+
+func (x *WorkflowStanding) GetMembers() []*KeptMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// KeptMember is a member of a list, or says where to find it.
+type KeptMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint32                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`          // JSON text or reference
+	Call          []byte                 `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`            // in place of value: the call that has it as its result, if that has finished
+	Collected     bool                   `protobuf:"varint,4,opt,name=collected,proto3" json:"collected,omitempty"` // its list has errors: collect
+	Failed        bool                   `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`       // value is its failure
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptMember) Reset() {
+	*x = KeptMember{}
+	mi := &file_messages_peer_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptMember) ProtoMessage() {}
+
+func (x *KeptMember) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptMember.ProtoReflect.Descriptor instead.
+func (*KeptMember) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeptMember) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *KeptMember) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *KeptMember) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *KeptMember) GetCollected() bool {
+	if x != nil {
+		return x.Collected
+	}
+	return false
+}
+
+func (x *KeptMember) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 type CallQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -800,7 +1022,7 @@ type CallQuery struct {
 
 func (x *CallQuery) Reset() {
 	*x = CallQuery{}
-	mi := &file_messages_peer_proto_msgTypes[10]
+	mi := &file_messages_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +1034,7 @@ func (x *CallQuery) String() string {
 func (*CallQuery) ProtoMessage() {}
 
 func (x *CallQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[10]
+	mi := &file_messages_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +1047,7 @@ func (x *CallQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallQuery.ProtoReflect.Descriptor instead.
 func (*CallQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{10}
+	return file_messages_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CallQuery) GetId() []byte {
@@ -852,7 +1074,7 @@ type StatsQuery struct {
 
 func (x *StatsQuery) Reset() {
 	*x = StatsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[11]
+	mi := &file_messages_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +1086,7 @@ func (x *StatsQuery) String() string {
 func (*StatsQuery) ProtoMessage() {}
 
 func (x *StatsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[11]
+	mi := &file_messages_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1099,7 @@ func (x *StatsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsQuery.ProtoReflect.Descriptor instead.
 func (*StatsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{11}
+	return file_messages_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StatsQuery) GetSocket() string {
@@ -897,7 +1119,7 @@ type GatesQuery struct {
 
 func (x *GatesQuery) Reset() {
 	*x = GatesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[12]
+	mi := &file_messages_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1131,7 @@ func (x *GatesQuery) String() string {
 func (*GatesQuery) ProtoMessage() {}
 
 func (x *GatesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[12]
+	mi := &file_messages_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1144,7 @@ func (x *GatesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatesQuery.ProtoReflect.Descriptor instead.
 func (*GatesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{12}
+	return file_messages_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GatesQuery) GetSocket() string {
@@ -944,7 +1166,7 @@ type ChunksQuery struct {
 
 func (x *ChunksQuery) Reset() {
 	*x = ChunksQuery{}
-	mi := &file_messages_peer_proto_msgTypes[13]
+	mi := &file_messages_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1178,7 @@ func (x *ChunksQuery) String() string {
 func (*ChunksQuery) ProtoMessage() {}
 
 func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[13]
+	mi := &file_messages_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1191,7 @@ func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunksQuery.ProtoReflect.Descriptor instead.
 func (*ChunksQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{13}
+	return file_messages_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ChunksQuery) GetHash() []byte {
@@ -1003,7 +1225,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_messages_peer_proto_msgTypes[14]
+	mi := &file_messages_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1237,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[14]
+	mi := &file_messages_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1250,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{14}
+	return file_messages_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Chunks) GetData() [][]byte {
@@ -1047,7 +1269,7 @@ type SchedulesQuery struct {
 
 func (x *SchedulesQuery) Reset() {
 	*x = SchedulesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[15]
+	mi := &file_messages_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1281,7 @@ func (x *SchedulesQuery) String() string {
 func (*SchedulesQuery) ProtoMessage() {}
 
 func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[15]
+	mi := &file_messages_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1294,7 @@ func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulesQuery.ProtoReflect.Descriptor instead.
 func (*SchedulesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{15}
+	return file_messages_peer_proto_rawDescGZIP(), []int{18}
 }
 
 // DeadQuery asks for dead letters, the latest first, or for one with its
@@ -1092,7 +1314,7 @@ type DeadQuery struct {
 
 func (x *DeadQuery) Reset() {
 	*x = DeadQuery{}
-	mi := &file_messages_peer_proto_msgTypes[16]
+	mi := &file_messages_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1326,7 @@ func (x *DeadQuery) String() string {
 func (*DeadQuery) ProtoMessage() {}
 
 func (x *DeadQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[16]
+	mi := &file_messages_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1339,7 @@ func (x *DeadQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadQuery.ProtoReflect.Descriptor instead.
 func (*DeadQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{16}
+	return file_messages_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeadQuery) GetId() []byte {
@@ -1179,7 +1401,7 @@ type DeadPage struct {
 
 func (x *DeadPage) Reset() {
 	*x = DeadPage{}
-	mi := &file_messages_peer_proto_msgTypes[17]
+	mi := &file_messages_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1413,7 @@ func (x *DeadPage) String() string {
 func (*DeadPage) ProtoMessage() {}
 
 func (x *DeadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[17]
+	mi := &file_messages_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1426,7 @@ func (x *DeadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadPage.ProtoReflect.Descriptor instead.
 func (*DeadPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{17}
+	return file_messages_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeadPage) GetLetters() []*DeadLetter {
@@ -1237,13 +1459,14 @@ type QueryResponse struct {
 	Sinks         []*SinkProgress        `protobuf:"bytes,60,rep,name=sinks,proto3" json:"sinks,omitempty"`
 	Waiting       []string               `protobuf:"bytes,61,rep,name=waiting,proto3" json:"waiting,omitempty"` // ids of sockets
 	Standings     []*Standing            `protobuf:"bytes,62,rep,name=standings,proto3" json:"standings,omitempty"`
+	Workflow      *WorkflowStanding      `protobuf:"bytes,71,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryResponse) Reset() {
 	*x = QueryResponse{}
-	mi := &file_messages_peer_proto_msgTypes[18]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1478,7 @@ func (x *QueryResponse) String() string {
 func (*QueryResponse) ProtoMessage() {}
 
 func (x *QueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[18]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1491,7 @@ func (x *QueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryResponse.ProtoReflect.Descriptor instead.
 func (*QueryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{18}
+	return file_messages_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *QueryResponse) GetIndex() uint64 {
@@ -1369,6 +1592,13 @@ func (x *QueryResponse) GetStandings() []*Standing {
 	return nil
 }
 
+func (x *QueryResponse) GetWorkflow() *WorkflowStanding {
+	if x != nil {
+		return x.Workflow
+	}
+	return nil
+}
+
 type CallPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Calls         []*Call                `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
@@ -1385,7 +1615,7 @@ type CallPage struct {
 
 func (x *CallPage) Reset() {
 	*x = CallPage{}
-	mi := &file_messages_peer_proto_msgTypes[19]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1627,7 @@ func (x *CallPage) String() string {
 func (*CallPage) ProtoMessage() {}
 
 func (x *CallPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[19]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1640,7 @@ func (x *CallPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallPage.ProtoReflect.Descriptor instead.
 func (*CallPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{19}
+	return file_messages_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CallPage) GetCalls() []*Call {
@@ -1484,7 +1714,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1726,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1739,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{20}
+	return file_messages_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Stats) GetTotal() int64 {
@@ -1572,7 +1802,7 @@ type AwaitRequest struct {
 
 func (x *AwaitRequest) Reset() {
 	*x = AwaitRequest{}
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1814,7 @@ func (x *AwaitRequest) String() string {
 func (*AwaitRequest) ProtoMessage() {}
 
 func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1827,7 @@ func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{21}
+	return file_messages_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AwaitRequest) GetGroup() uint32 {
@@ -1623,7 +1853,7 @@ type AwaitResponse struct {
 
 func (x *AwaitResponse) Reset() {
 	*x = AwaitResponse{}
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1865,7 @@ func (x *AwaitResponse) String() string {
 func (*AwaitResponse) ProtoMessage() {}
 
 func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1878,7 @@ func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitResponse.ProtoReflect.Descriptor instead.
 func (*AwaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{22}
+	return file_messages_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AwaitResponse) GetCall() *Call {
@@ -1671,7 +1901,7 @@ type AwaitSomeRequest struct {
 
 func (x *AwaitSomeRequest) Reset() {
 	*x = AwaitSomeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1913,7 @@ func (x *AwaitSomeRequest) String() string {
 func (*AwaitSomeRequest) ProtoMessage() {}
 
 func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1696,7 +1926,7 @@ func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitSomeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{23}
+	return file_messages_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AwaitSomeRequest) GetFirst() []byte {
@@ -1729,7 +1959,7 @@ type AwaitSomeResponse struct {
 
 func (x *AwaitSomeResponse) Reset() {
 	*x = AwaitSomeResponse{}
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1971,7 @@ func (x *AwaitSomeResponse) String() string {
 func (*AwaitSomeResponse) ProtoMessage() {}
 
 func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1984,7 @@ func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeResponse.ProtoReflect.Descriptor instead.
 func (*AwaitSomeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{24}
+	return file_messages_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AwaitSomeResponse) GetCalls() []*Call {
@@ -1779,7 +2009,7 @@ type ActorEnvelope struct {
 
 func (x *ActorEnvelope) Reset() {
 	*x = ActorEnvelope{}
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +2021,7 @@ func (x *ActorEnvelope) String() string {
 func (*ActorEnvelope) ProtoMessage() {}
 
 func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +2034,7 @@ func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorEnvelope.ProtoReflect.Descriptor instead.
 func (*ActorEnvelope) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{25}
+	return file_messages_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ActorEnvelope) GetTarget() string {
@@ -1859,7 +2089,7 @@ type Starts struct {
 
 func (x *Starts) Reset() {
 	*x = Starts{}
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +2101,7 @@ func (x *Starts) String() string {
 func (*Starts) ProtoMessage() {}
 
 func (x *Starts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +2114,7 @@ func (x *Starts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Starts.ProtoReflect.Descriptor instead.
 func (*Starts) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{26}
+	return file_messages_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Starts) GetStarts() []*Start {
@@ -1907,7 +2137,7 @@ type KeepAlive struct {
 
 func (x *KeepAlive) Reset() {
 	*x = KeepAlive{}
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2149,7 @@ func (x *KeepAlive) String() string {
 func (*KeepAlive) ProtoMessage() {}
 
 func (x *KeepAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2162,7 @@ func (x *KeepAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAlive.ProtoReflect.Descriptor instead.
 func (*KeepAlive) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{27}
+	return file_messages_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *KeepAlive) GetSession() string {
@@ -1973,7 +2203,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2215,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2228,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{28}
+	return file_messages_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Held) GetCall() []byte {
@@ -2026,7 +2256,7 @@ type SessionUnknown struct {
 
 func (x *SessionUnknown) Reset() {
 	*x = SessionUnknown{}
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2268,7 @@ func (x *SessionUnknown) String() string {
 func (*SessionUnknown) ProtoMessage() {}
 
 func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2281,7 @@ func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionUnknown.ProtoReflect.Descriptor instead.
 func (*SessionUnknown) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{29}
+	return file_messages_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SessionUnknown) GetSession() string {
@@ -2078,7 +2308,7 @@ type Panic struct {
 
 func (x *Panic) Reset() {
 	*x = Panic{}
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2320,7 @@ func (x *Panic) String() string {
 func (*Panic) ProtoMessage() {}
 
 func (x *Panic) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2333,7 @@ func (x *Panic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Panic.ProtoReflect.Descriptor instead.
 func (*Panic) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{30}
+	return file_messages_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Panic) GetReason() string {
@@ -2123,7 +2353,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2365,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2378,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{31}
+	return file_messages_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CallRequest) GetEnqueue() *Enqueue {
@@ -2169,7 +2399,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2181,7 +2411,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2194,7 +2424,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{32}
+	return file_messages_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CallResponse) GetCall() *Call {
@@ -2229,7 +2459,7 @@ type ServersRequest struct {
 
 func (x *ServersRequest) Reset() {
 	*x = ServersRequest{}
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2471,7 @@ func (x *ServersRequest) String() string {
 func (*ServersRequest) ProtoMessage() {}
 
 func (x *ServersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2484,7 @@ func (x *ServersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersRequest.ProtoReflect.Descriptor instead.
 func (*ServersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{33}
+	return file_messages_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ServersRequest) GetGroup() uint32 {
@@ -2273,7 +2503,7 @@ type ServersResponse struct {
 
 func (x *ServersResponse) Reset() {
 	*x = ServersResponse{}
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2515,7 @@ func (x *ServersResponse) String() string {
 func (*ServersResponse) ProtoMessage() {}
 
 func (x *ServersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2528,7 @@ func (x *ServersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersResponse.ProtoReflect.Descriptor instead.
 func (*ServersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{34}
+	return file_messages_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServersResponse) GetServers() []*Server {
@@ -2321,7 +2551,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2563,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2576,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{35}
+	return file_messages_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Server) GetNode() string {
@@ -2390,7 +2620,7 @@ type Gossip struct {
 
 func (x *Gossip) Reset() {
 	*x = Gossip{}
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2632,7 @@ func (x *Gossip) String() string {
 func (*Gossip) ProtoMessage() {}
 
 func (x *Gossip) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2645,7 @@ func (x *Gossip) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gossip.ProtoReflect.Descriptor instead.
 func (*Gossip) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{36}
+	return file_messages_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Gossip) GetNode() *NodeInfo {
@@ -2456,7 +2686,7 @@ type PlacementsRequest struct {
 
 func (x *PlacementsRequest) Reset() {
 	*x = PlacementsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2698,7 @@ func (x *PlacementsRequest) String() string {
 func (*PlacementsRequest) ProtoMessage() {}
 
 func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2711,7 @@ func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsRequest.ProtoReflect.Descriptor instead.
 func (*PlacementsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{37}
+	return file_messages_peer_proto_rawDescGZIP(), []int{40}
 }
 
 type PlacementsResponse struct {
@@ -2493,7 +2723,7 @@ type PlacementsResponse struct {
 
 func (x *PlacementsResponse) Reset() {
 	*x = PlacementsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2735,7 @@ func (x *PlacementsResponse) String() string {
 func (*PlacementsResponse) ProtoMessage() {}
 
 func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2748,7 @@ func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsResponse.ProtoReflect.Descriptor instead.
 func (*PlacementsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{38}
+	return file_messages_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PlacementsResponse) GetPlacements() []*GroupPlacement {
@@ -2538,7 +2768,7 @@ type HostedRequest struct {
 
 func (x *HostedRequest) Reset() {
 	*x = HostedRequest{}
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2780,7 @@ func (x *HostedRequest) String() string {
 func (*HostedRequest) ProtoMessage() {}
 
 func (x *HostedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2793,7 @@ func (x *HostedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedRequest.ProtoReflect.Descriptor instead.
 func (*HostedRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{39}
+	return file_messages_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *HostedRequest) GetGroup() uint32 {
@@ -2584,7 +2814,7 @@ type HostedResponse struct {
 
 func (x *HostedResponse) Reset() {
 	*x = HostedResponse{}
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2826,7 @@ func (x *HostedResponse) String() string {
 func (*HostedResponse) ProtoMessage() {}
 
 func (x *HostedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2839,7 @@ func (x *HostedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedResponse.ProtoReflect.Descriptor instead.
 func (*HostedResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{40}
+	return file_messages_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *HostedResponse) GetOpen() bool {
@@ -2647,7 +2877,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2889,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2902,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{41}
+	return file_messages_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DigestRequest) GetGroup() uint32 {
@@ -2706,7 +2936,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +2948,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +2961,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{42}
+	return file_messages_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DigestResponse) GetKnown() bool {
@@ -2757,7 +2987,7 @@ type ExplainQuery struct {
 
 func (x *ExplainQuery) Reset() {
 	*x = ExplainQuery{}
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2999,7 @@ func (x *ExplainQuery) String() string {
 func (*ExplainQuery) ProtoMessage() {}
 
 func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +3012,7 @@ func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainQuery.ProtoReflect.Descriptor instead.
 func (*ExplainQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{43}
+	return file_messages_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExplainQuery) GetId() []byte {
@@ -2802,7 +3032,7 @@ type LogsQuery struct {
 
 func (x *LogsQuery) Reset() {
 	*x = LogsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +3044,7 @@ func (x *LogsQuery) String() string {
 func (*LogsQuery) ProtoMessage() {}
 
 func (x *LogsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +3057,7 @@ func (x *LogsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsQuery.ProtoReflect.Descriptor instead.
 func (*LogsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{44}
+	return file_messages_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LogsQuery) GetId() []byte {
@@ -2862,7 +3092,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3104,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3117,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{45}
+	return file_messages_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PollRequest) GetGroup() uint32 {
@@ -2961,7 +3191,7 @@ type PollResponse struct {
 
 func (x *PollResponse) Reset() {
 	*x = PollResponse{}
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3203,7 @@ func (x *PollResponse) String() string {
 func (*PollResponse) ProtoMessage() {}
 
 func (x *PollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3216,7 @@ func (x *PollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollResponse.ProtoReflect.Descriptor instead.
 func (*PollResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{46}
+	return file_messages_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PollResponse) GetEpoch() uint64 {
@@ -3041,7 +3271,7 @@ type SlotsQuery struct {
 
 func (x *SlotsQuery) Reset() {
 	*x = SlotsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3283,7 @@ func (x *SlotsQuery) String() string {
 func (*SlotsQuery) ProtoMessage() {}
 
 func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3296,7 @@ func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotsQuery.ProtoReflect.Descriptor instead.
 func (*SlotsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{47}
+	return file_messages_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SlotsQuery) GetGrace() int64 {
@@ -3087,7 +3317,7 @@ type HistoryQuery struct {
 
 func (x *HistoryQuery) Reset() {
 	*x = HistoryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3099,7 +3329,7 @@ func (x *HistoryQuery) String() string {
 func (*HistoryQuery) ProtoMessage() {}
 
 func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3342,7 @@ func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryQuery.ProtoReflect.Descriptor instead.
 func (*HistoryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{48}
+	return file_messages_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HistoryQuery) GetSocket() string {
@@ -3141,7 +3371,7 @@ type PrintedQuery struct {
 
 func (x *PrintedQuery) Reset() {
 	*x = PrintedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +3383,7 @@ func (x *PrintedQuery) String() string {
 func (*PrintedQuery) ProtoMessage() {}
 
 func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +3396,7 @@ func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedQuery.ProtoReflect.Descriptor instead.
 func (*PrintedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{49}
+	return file_messages_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PrintedQuery) GetCall() []byte {
@@ -3197,7 +3427,7 @@ type PrintedAnswer struct {
 
 func (x *PrintedAnswer) Reset() {
 	*x = PrintedAnswer{}
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3439,7 @@ func (x *PrintedAnswer) String() string {
 func (*PrintedAnswer) ProtoMessage() {}
 
 func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3452,7 @@ func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedAnswer.ProtoReflect.Descriptor instead.
 func (*PrintedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{50}
+	return file_messages_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PrintedAnswer) GetKnown() bool {
@@ -3282,7 +3512,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xf1\x05\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xa7\x06\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -3299,7 +3529,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04find\x189 \x01(\v2\x12.flow.v1.FindQueryH\x00R\x04find\x12+\n" +
 	"\x05sinks\x18< \x01(\v2\x13.flow.v1.SinksQueryH\x00R\x05sinks\x121\n" +
 	"\awaiting\x18= \x01(\v2\x15.flow.v1.WaitingQueryH\x00R\awaiting\x127\n" +
-	"\tstandings\x18> \x01(\v2\x17.flow.v1.StandingsQueryH\x00R\tstandings\x12\x12\n" +
+	"\tstandings\x18> \x01(\v2\x17.flow.v1.StandingsQueryH\x00R\tstandings\x124\n" +
+	"\bworkflow\x18G \x01(\v2\x16.flow.v1.WorkflowQueryH\x00R\bworkflow\x12\x12\n" +
 	"\x04skip\x18\x06 \x01(\x03R\x04skipB\a\n" +
 	"\x05query\"x\n" +
 	"\tFindQuery\x12-\n" +
@@ -3317,7 +3548,26 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05stuck\x18\x02 \x01(\bR\x05stuck\x12\x18\n" +
 	"\awaiting\x18\x03 \x01(\x03R\awaiting\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\x03R\x06failed\x12\x14\n" +
-	"\x05calls\x18\x05 \x01(\x03R\x05calls\"9\n" +
+	"\x05calls\x18\x05 \x01(\x03R\x05calls\"O\n" +
+	"\rWorkflowQuery\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x18\n" +
+	"\amembers\x18\x02 \x01(\bR\amembers\x12\x14\n" +
+	"\x05known\x18\x03 \x01(\fR\x05known\"\x95\x02\n" +
+	"\x10WorkflowStanding\x12(\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12-\n" +
+	"\bprogress\x18\x02 \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12>\n" +
+	"\ato_come\x18\x03 \x03(\v2%.flow.v1.WorkflowStanding.ToComeEntryR\x06toCome\x12-\n" +
+	"\amembers\x18\x04 \x03(\v2\x13.flow.v1.KeptMemberR\amembers\x1a9\n" +
+	"\vToComeEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
+	"\n" +
+	"KeptMember\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x12\x12\n" +
+	"\x04call\x18\x03 \x01(\fR\x04call\x12\x1c\n" +
+	"\tcollected\x18\x04 \x01(\bR\tcollected\x12\x16\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed\"9\n" +
 	"\tCallQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\targuments\x18\x02 \x01(\bR\targuments\"$\n" +
@@ -3344,7 +3594,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xc5\x04\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xfc\x04\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -3359,7 +3609,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bredriven\x185 \x01(\v2\x10.flow.v1.RepliesR\bredriven\x12+\n" +
 	"\x05sinks\x18< \x03(\v2\x15.flow.v1.SinkProgressR\x05sinks\x12\x18\n" +
 	"\awaiting\x18= \x03(\tR\awaiting\x12/\n" +
-	"\tstandings\x18> \x03(\v2\x11.flow.v1.StandingR\tstandings\"\xdd\x01\n" +
+	"\tstandings\x18> \x03(\v2\x11.flow.v1.StandingR\tstandings\x125\n" +
+	"\bworkflow\x18G \x01(\v2\x19.flow.v1.WorkflowStandingR\bworkflow\"\xdd\x01\n" +
 	"\bCallPage\x12#\n" +
 	"\x05calls\x18\x01 \x03(\v2\r.flow.v1.CallR\x05calls\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x12\n" +
@@ -3501,7 +3752,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),     // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),    // 1: flow.v1.ProposeResponse
@@ -3513,115 +3764,126 @@ var file_messages_peer_proto_goTypes = []any{
 	(*WaitingQuery)(nil),       // 7: flow.v1.WaitingQuery
 	(*StandingsQuery)(nil),     // 8: flow.v1.StandingsQuery
 	(*Standing)(nil),           // 9: flow.v1.Standing
-	(*CallQuery)(nil),          // 10: flow.v1.CallQuery
-	(*StatsQuery)(nil),         // 11: flow.v1.StatsQuery
-	(*GatesQuery)(nil),         // 12: flow.v1.GatesQuery
-	(*ChunksQuery)(nil),        // 13: flow.v1.ChunksQuery
-	(*Chunks)(nil),             // 14: flow.v1.Chunks
-	(*SchedulesQuery)(nil),     // 15: flow.v1.SchedulesQuery
-	(*DeadQuery)(nil),          // 16: flow.v1.DeadQuery
-	(*DeadPage)(nil),           // 17: flow.v1.DeadPage
-	(*QueryResponse)(nil),      // 18: flow.v1.QueryResponse
-	(*CallPage)(nil),           // 19: flow.v1.CallPage
-	(*Stats)(nil),              // 20: flow.v1.Stats
-	(*AwaitRequest)(nil),       // 21: flow.v1.AwaitRequest
-	(*AwaitResponse)(nil),      // 22: flow.v1.AwaitResponse
-	(*AwaitSomeRequest)(nil),   // 23: flow.v1.AwaitSomeRequest
-	(*AwaitSomeResponse)(nil),  // 24: flow.v1.AwaitSomeResponse
-	(*ActorEnvelope)(nil),      // 25: flow.v1.ActorEnvelope
-	(*Starts)(nil),             // 26: flow.v1.Starts
-	(*KeepAlive)(nil),          // 27: flow.v1.KeepAlive
-	(*Held)(nil),               // 28: flow.v1.Held
-	(*SessionUnknown)(nil),     // 29: flow.v1.SessionUnknown
-	(*Panic)(nil),              // 30: flow.v1.Panic
-	(*CallRequest)(nil),        // 31: flow.v1.CallRequest
-	(*CallResponse)(nil),       // 32: flow.v1.CallResponse
-	(*ServersRequest)(nil),     // 33: flow.v1.ServersRequest
-	(*ServersResponse)(nil),    // 34: flow.v1.ServersResponse
-	(*Server)(nil),             // 35: flow.v1.Server
-	(*Gossip)(nil),             // 36: flow.v1.Gossip
-	(*PlacementsRequest)(nil),  // 37: flow.v1.PlacementsRequest
-	(*PlacementsResponse)(nil), // 38: flow.v1.PlacementsResponse
-	(*HostedRequest)(nil),      // 39: flow.v1.HostedRequest
-	(*HostedResponse)(nil),     // 40: flow.v1.HostedResponse
-	(*DigestRequest)(nil),      // 41: flow.v1.DigestRequest
-	(*DigestResponse)(nil),     // 42: flow.v1.DigestResponse
-	(*ExplainQuery)(nil),       // 43: flow.v1.ExplainQuery
-	(*LogsQuery)(nil),          // 44: flow.v1.LogsQuery
-	(*PollRequest)(nil),        // 45: flow.v1.PollRequest
-	(*PollResponse)(nil),       // 46: flow.v1.PollResponse
-	(*SlotsQuery)(nil),         // 47: flow.v1.SlotsQuery
-	(*HistoryQuery)(nil),       // 48: flow.v1.HistoryQuery
-	(*PrintedQuery)(nil),       // 49: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),      // 50: flow.v1.PrintedAnswer
-	(*Reply)(nil),              // 51: flow.v1.Reply
-	(*ListCallsRequest)(nil),   // 52: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),        // 53: flow.v1.RedriveDead
-	(*DeadLetter)(nil),         // 54: flow.v1.DeadLetter
-	(*Call)(nil),               // 55: flow.v1.Call
-	(*Gate)(nil),               // 56: flow.v1.Gate
-	(*ScheduleState)(nil),      // 57: flow.v1.ScheduleState
-	(*Explanation)(nil),        // 58: flow.v1.Explanation
-	(*AttemptLog)(nil),         // 59: flow.v1.AttemptLog
-	(*Replies)(nil),            // 60: flow.v1.Replies
-	(*SinkProgress)(nil),       // 61: flow.v1.SinkProgress
-	(*Start)(nil),              // 62: flow.v1.Start
-	(*Enqueue)(nil),            // 63: flow.v1.Enqueue
-	(*NodeInfo)(nil),           // 64: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),     // 65: flow.v1.GroupPlacement
-	(*Notice)(nil),             // 66: flow.v1.Notice
-	(*LogPlace)(nil),           // 67: flow.v1.LogPlace
-	(*Progress)(nil),           // 68: flow.v1.Progress
+	(*WorkflowQuery)(nil),      // 10: flow.v1.WorkflowQuery
+	(*WorkflowStanding)(nil),   // 11: flow.v1.WorkflowStanding
+	(*KeptMember)(nil),         // 12: flow.v1.KeptMember
+	(*CallQuery)(nil),          // 13: flow.v1.CallQuery
+	(*StatsQuery)(nil),         // 14: flow.v1.StatsQuery
+	(*GatesQuery)(nil),         // 15: flow.v1.GatesQuery
+	(*ChunksQuery)(nil),        // 16: flow.v1.ChunksQuery
+	(*Chunks)(nil),             // 17: flow.v1.Chunks
+	(*SchedulesQuery)(nil),     // 18: flow.v1.SchedulesQuery
+	(*DeadQuery)(nil),          // 19: flow.v1.DeadQuery
+	(*DeadPage)(nil),           // 20: flow.v1.DeadPage
+	(*QueryResponse)(nil),      // 21: flow.v1.QueryResponse
+	(*CallPage)(nil),           // 22: flow.v1.CallPage
+	(*Stats)(nil),              // 23: flow.v1.Stats
+	(*AwaitRequest)(nil),       // 24: flow.v1.AwaitRequest
+	(*AwaitResponse)(nil),      // 25: flow.v1.AwaitResponse
+	(*AwaitSomeRequest)(nil),   // 26: flow.v1.AwaitSomeRequest
+	(*AwaitSomeResponse)(nil),  // 27: flow.v1.AwaitSomeResponse
+	(*ActorEnvelope)(nil),      // 28: flow.v1.ActorEnvelope
+	(*Starts)(nil),             // 29: flow.v1.Starts
+	(*KeepAlive)(nil),          // 30: flow.v1.KeepAlive
+	(*Held)(nil),               // 31: flow.v1.Held
+	(*SessionUnknown)(nil),     // 32: flow.v1.SessionUnknown
+	(*Panic)(nil),              // 33: flow.v1.Panic
+	(*CallRequest)(nil),        // 34: flow.v1.CallRequest
+	(*CallResponse)(nil),       // 35: flow.v1.CallResponse
+	(*ServersRequest)(nil),     // 36: flow.v1.ServersRequest
+	(*ServersResponse)(nil),    // 37: flow.v1.ServersResponse
+	(*Server)(nil),             // 38: flow.v1.Server
+	(*Gossip)(nil),             // 39: flow.v1.Gossip
+	(*PlacementsRequest)(nil),  // 40: flow.v1.PlacementsRequest
+	(*PlacementsResponse)(nil), // 41: flow.v1.PlacementsResponse
+	(*HostedRequest)(nil),      // 42: flow.v1.HostedRequest
+	(*HostedResponse)(nil),     // 43: flow.v1.HostedResponse
+	(*DigestRequest)(nil),      // 44: flow.v1.DigestRequest
+	(*DigestResponse)(nil),     // 45: flow.v1.DigestResponse
+	(*ExplainQuery)(nil),       // 46: flow.v1.ExplainQuery
+	(*LogsQuery)(nil),          // 47: flow.v1.LogsQuery
+	(*PollRequest)(nil),        // 48: flow.v1.PollRequest
+	(*PollResponse)(nil),       // 49: flow.v1.PollResponse
+	(*SlotsQuery)(nil),         // 50: flow.v1.SlotsQuery
+	(*HistoryQuery)(nil),       // 51: flow.v1.HistoryQuery
+	(*PrintedQuery)(nil),       // 52: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),      // 53: flow.v1.PrintedAnswer
+	nil,                        // 54: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),              // 55: flow.v1.Reply
+	(*ListCallsRequest)(nil),   // 56: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),        // 57: flow.v1.RedriveDead
+	(CallState)(0),             // 58: flow.v1.CallState
+	(*Progress)(nil),           // 59: flow.v1.Progress
+	(*DeadLetter)(nil),         // 60: flow.v1.DeadLetter
+	(*Call)(nil),               // 61: flow.v1.Call
+	(*Gate)(nil),               // 62: flow.v1.Gate
+	(*ScheduleState)(nil),      // 63: flow.v1.ScheduleState
+	(*Explanation)(nil),        // 64: flow.v1.Explanation
+	(*AttemptLog)(nil),         // 65: flow.v1.AttemptLog
+	(*Replies)(nil),            // 66: flow.v1.Replies
+	(*SinkProgress)(nil),       // 67: flow.v1.SinkProgress
+	(*Start)(nil),              // 68: flow.v1.Start
+	(*Enqueue)(nil),            // 69: flow.v1.Enqueue
+	(*NodeInfo)(nil),           // 70: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),     // 71: flow.v1.GroupPlacement
+	(*Notice)(nil),             // 72: flow.v1.Notice
+	(*LogPlace)(nil),           // 73: flow.v1.LogPlace
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	51, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
-	10, // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	52, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
-	11, // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
-	12, // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
-	13, // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
-	15, // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
-	16, // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
-	43, // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
-	44, // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	53, // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	55, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	13, // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
+	56, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	14, // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
+	15, // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
+	16, // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
+	18, // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
+	19, // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
+	46, // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
+	47, // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
+	57, // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,  // 11: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,  // 12: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
 	7,  // 13: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	8,  // 14: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
-	52, // 15: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	54, // 16: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	55, // 17: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	19, // 18: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	20, // 19: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	56, // 20: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	14, // 21: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	57, // 22: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	17, // 23: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	58, // 24: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	59, // 25: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	60, // 26: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	61, // 27: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	9,  // 28: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	55, // 29: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	55, // 30: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	55, // 31: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	62, // 32: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	28, // 33: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	63, // 34: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	55, // 35: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	35, // 36: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	64, // 37: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	65, // 38: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	66, // 39: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	67, // 40: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	67, // 41: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	68, // 42: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	10, // 15: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
+	56, // 16: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	58, // 17: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	59, // 18: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	54, // 19: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	12, // 20: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	60, // 21: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	61, // 22: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	22, // 23: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	23, // 24: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	62, // 25: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	17, // 26: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	63, // 27: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	20, // 28: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	64, // 29: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	65, // 30: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	66, // 31: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	67, // 32: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	9,  // 33: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	11, // 34: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	61, // 35: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	61, // 36: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	61, // 37: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	68, // 38: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	31, // 39: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	69, // 40: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	61, // 41: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	38, // 42: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	70, // 43: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	71, // 44: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	72, // 45: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	73, // 46: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	73, // 47: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	59, // 48: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -3647,15 +3909,16 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Sinks)(nil),
 		(*QueryRequest_Waiting)(nil),
 		(*QueryRequest_Standings)(nil),
+		(*QueryRequest_Workflow)(nil),
 	}
-	file_messages_peer_proto_msgTypes[41].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[44].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -46,6 +46,12 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 			return flow.Missing(view, "explain", id)
 		}
 		to.Explanation = why
+	case *messages.QueryRequest_Workflow:
+		standing, err := flow.Workflow(view, q.Workflow)
+		if err != nil {
+			return err
+		}
+		to.Workflow = standing
 	case *messages.QueryRequest_Logs:
 		to.Logs = flow.Logs(view, messages.CallIDFrom(q.Logs.GetId()), q.Logs.GetAttempt())
 	case *messages.QueryRequest_Stats:

@@ -56,6 +56,12 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 			return nil, flow.Missing(state, "explain", id)
 		}
 		response.Explanation = why
+	case q.GetWorkflow() != nil:
+		standing, err := flow.Workflow(state, q.GetWorkflow())
+		if err != nil {
+			return nil, err
+		}
+		response.Workflow = standing
 	case q.GetLogs() != nil:
 		response.Logs = flow.Logs(state, messages.CallIDFrom(q.GetLogs().Id), q.GetLogs().Attempt)
 	case q.GetStats() != nil:

@@ -85,15 +85,29 @@ func (s *Service) GetCall(ctx context.Context, request *connect.Request[messages
 	query := &messages.CallQuery{Id: id.Bytes(), Arguments: request.Msg.Arguments}
 	if call := s.ended(bounded, query); call != nil {
 		info, err := s.Describe(ctx, call)
+		if request.Msg.Progress {
+			s.addProgress(bounded, id, info)
+		}
 		return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
 	}
 	info, err := s.Latest(bounded, query, request.Msg.After)
-	if request.Msg.Progress && info.GetState() == StateWord(messages.CallState_RUNNING) {
-		// What it has printed is not asked for: no place is behind this one.
-		running := follower{calls: s, id: id, at: messages.LogPlace{Attempt: info.Attempts, Own: math.MaxUint64, Others: math.MaxUint64}}
-		info.Progress = running.printed(bounded, info.Node).GetProgress()
+	if request.Msg.Progress {
+		s.addProgress(bounded, id, info)
 	}
 	return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
+}
+
+// addProgress says how far a workflow or a running function is, if the node that knows tells.
+func (s *Service) addProgress(ctx context.Context, id messages.CallID, info *messages.CallInfo) {
+	switch {
+	case info.GetIsWorkflow() || info.GetWorkflow() != "":
+		standing, _ := s.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, info.Position.GetIndex())
+		info.Progress = standing.GetProgress()
+	case info.GetState() == StateWord(messages.CallState_RUNNING):
+		// What it has printed is not asked for: no place is behind this one.
+		running := follower{calls: s, id: id, at: messages.LogPlace{Attempt: info.Attempts, Own: math.MaxUint64, Others: math.MaxUint64}}
+		info.Progress = running.printed(ctx, info.Node).GetProgress()
+	}
 }
 
 // withTrace tells the trace of a call that came without one, if there is any: it is called like its run.

@@ -21,8 +21,8 @@ import (
 
 const opWorkflow = "run workflow"
 
-// MaxTreeBytes bounds a tree as its partition gets it, large values aside: it must fit one
-// log entry.
+// MaxTreeBytes bounds the command that starts a tree: it must fit one log entry. The parts of a
+// larger one go ahead as a large value.
 const MaxTreeBytes = target.MaxBatchBytes
 
 // runWorkflow sends a workflow and waits for its end, or for the time-out that it asked for.
@@ -72,33 +72,42 @@ func (t *Service) submitWorkflow(ctx context.Context, header http.Header, m *mes
 // sendWorkflow checks a tree and puts it into the log of its home. Nothing is stored of one
 // that cannot go well.
 func (t *Service) sendWorkflow(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.StartWorkflow, *messages.Enqueued, *messages.Position, error) {
+	start, err := t.prepare(ctx, header, m)
+	if err != nil {
+		return start, nil, nil, err
+	}
+	enqueued, position, err := t.startAt(ctx, messages.CallIDFrom(start.Call.Id).Partition(), start, m.WaitFull)
+	return start, enqueued, position, err
+}
+
+// prepare checks a request, and makes the command that starts its workflow.
+func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.StartWorkflow, error) {
 	owner, key, err := rpc.OwnerAndKey(opWorkflow, m, header)
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, err
 	}
 	if m.Socket != "" || len(m.Positional)+len(m.Named) > 0 || m.ToGate {
-		return nil, nil, nil, messages.Errorf(messages.Invalid, opWorkflow, "", "there is a workflow, and a socket or arguments beside it").
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "there is a workflow, and a socket or arguments beside it").
 			WithHint("what comes in goes into data")
 	}
 	var input []byte
 	if m.Data != nil {
 		if input, err = spread.Value([]byte(*m.Data)); err != nil {
-			return nil, nil, nil, messages.Errorf(messages.Invalid, opWorkflow, "", "%v", err).WithHint("data is JSON text")
+			return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "%v", err).WithHint("data is JSON text")
 		}
 	}
 	start, err := t.startOf(ctx, []byte(m.Workflow), input, messages.Unavailable)
 	if err != nil {
-		return start, nil, nil, wrongTree(start.GetName(), err)
+		return start, wrongTree(start.GetName(), err)
 	}
 	tracking, err := rpc.Tracking(opWorkflow, m.Tracking)
 	if err != nil {
-		return start, nil, nil, err
+		return start, err
 	}
 	home, c := homeOf(start.Parts), start.Call
 	c.Id, c.Content = messages.NewCallID(key, home, 0).Bytes(), target.Fingerprint(messages.WorkflowSocket, c.Arguments)
 	c.Owner, c.Priority, c.Tracking, c.Trace, c.Parent = owner, m.Priority, tracking, rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
-	enqueued, position, err := t.startAt(ctx, home, start, m.WaitFull)
-	return start, enqueued, position, err
+	return start, nil
 }
 
 // startOf makes the command that starts a tree, all but the call's id and what goes with it.
@@ -147,9 +156,36 @@ func titleOf(parts []*messages.Part) string {
 
 // stow brings the large values of a workflow to its partition. What is left fits one command.
 func (t *Service) stow(ctx context.Context, home messages.GroupID, start *messages.StartWorkflow, client bool) error {
-	if err := t.cluster.Stow(ctx, home, messages.MaxInline, client, broughtBy(start)); err != nil {
+	large, err := takeApart(t.cluster.Level(), start)
+	if err != nil {
 		return err
 	}
+	return t.cluster.Bring(ctx, home, client, large)
+}
+
+// takeApart puts references in the place of what is too large for the command, and gives that.
+func takeApart(level uint32, start *messages.StartWorkflow) ([]messages.Large, error) {
+	if level < messages.LevelLargeTrees || proto.Size(&messages.Parts{Parts: start.Parts}) <= messages.MaxInline {
+		large := messages.TakeApart(level, broughtBy(start), messages.MaxInline)
+		return large, checkTreeSize(start)
+	}
+	// Each part is looked at alone: else thousands of small arguments would each become a large value.
+	var large []messages.Large
+	for _, p := range start.Parts {
+		large = append(large, messages.TakeApart(level, append(p.GetArguments().Places(), &p.Over), partInline)...)
+	}
+	packed, err := proto.Marshal(&messages.Parts{Parts: start.Parts})
+	if err != nil {
+		return nil, err
+	}
+	start.Parts, start.Packed = nil, packed
+	return append(large, messages.TakeApart(level, append(broughtBy(start), &start.Packed), messages.MaxInline)...), nil
+}
+
+// partInline bounds the values that stay within a part of a large tree: each step reads a page of 16 parts.
+const partInline = messages.MaxInline / 16
+
+func checkTreeSize(start *messages.StartWorkflow) error {
 	if size := proto.Size(start); size > MaxTreeBytes {
 		return messages.Errorf(messages.Invalid, opWorkflow, start.Name, "the tree takes %d bytes, large values aside, and %d are the most", size, MaxTreeBytes).
 			WithHint("a map does one part for each element of a list")

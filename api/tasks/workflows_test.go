@@ -97,3 +97,15 @@ func TestWorkflowIsSteeredAnsweredAndRunAgain(t *testing.T) {
 		t.Errorf("run again from a part that is not there, it says %v", err)
 	}
 }
+
+func TestATreeMayBeLargerThanACommand(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(2)
+	s.RaiseLevel()
+	spare := strings.Repeat(`"sample.do_something",`, 20_000)
+	call, err := s.Run(&messages.RunRequest{Data: apitest.Data("1"),
+		Workflow: `{"pipeline": [{"run": "sample.do_something", "or_else": {"parallel": [` + spare + `"sample.do_something"]}}, {"parallel": ["sample.do_something"]}]}`})
+	if err != nil || call.GetResult() != "[1]" {
+		t.Errorf("it gives %v, %v", call, err)
+	}
+}

@@ -77,6 +77,7 @@ func (f *fake) serve(t *testing.T) string {
 	mux.Handle(messagesconnect.NewTasksHandler(f, connect.WithInterceptors(wireErrors{f})))
 	mux.Handle(messagesconnect.NewObjectsHandler(f, connect.WithInterceptors(wireErrors{f})))
 	mux.Handle(messagesconnect.NewAccessHandler(f, connect.WithInterceptors(wireErrors{f})))
+	mux.Handle(messagesconnect.NewWorkflowsHandler(fakeWorkflows{f: f}, connect.WithInterceptors(wireErrors{f})))
 	if f.compose != nil {
 		mux.Handle(messagesconnect.NewComposeHandler(f.compose, connect.WithInterceptors(wireErrors{f})))
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -15,7 +16,7 @@ import (
 
 const (
 	// mostMoving is how many steps a workflow may have that is drawn while it runs; of a larger one its numbers are told.
-	mostMoving = 5000
+	mostMoving = 20_000
 	// restPerLook is how much longer than a look the pause behind it is: whoever watches must cost little.
 	restPerLook = 10
 )
@@ -55,13 +56,9 @@ func (m *movingTree) watch(ctx context.Context, seen func(*messages.CallInfo)) b
 func (m *movingTree) draw(ctx context.Context) (call *messages.CallInfo, small bool) {
 	ctx, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
-	call, err := m.net.GetCall(ctx, m.id, true)
+	call, err := m.net.GetCall(ctx, m.id, false)
 	if err != nil {
 		return nil, true
-	}
-	root := treeOf(call)
-	if root == nil {
-		return call, false
 	}
 	steps, err := m.net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: call.Tracking, Rows: 1, Page: 1})
 	if err != nil {
@@ -70,13 +67,11 @@ func (m *movingTree) draw(ctx context.Context) (call *messages.CallInfo, small b
 	if steps.Total > mostMoving {
 		return call, false
 	}
-	calls, err := m.c.run(ctx, call.Tracking, mostMoving)
+	info, err := m.net.GetWorkflow(ctx, &messages.GetWorkflowRequest{Id: m.id})
 	if err != nil {
-		return call, true
+		return call, !errors.Is(err, messages.Invalid)
 	}
-	w := workflowView{call: call, steps: stepsOf(call, calls)}
-	howFar(ctx, m.net, w.running()...)
-	m.show(w.shown(root))
+	m.show(info.Lines)
 	return call, true
 }
 

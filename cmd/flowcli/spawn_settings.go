@@ -31,6 +31,9 @@ func settingsIn(function, source string) (inCode, error) {
 	object := &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{}}}
 	said := inCode{socket: object.GetSocket()}
 	for _, s := range literal.Settings(source) {
+		if s.Name == "convert" { // the decorator does that itself
+			continue
+		}
 		refuse := func(why string, args ...any) error {
 			return messages.Errorf(messages.Invalid, "read settings of", function, "%s=%s: %s", s.Name, s.Value, fmt.Sprintf(why, args...))
 		}

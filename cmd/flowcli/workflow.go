@@ -45,13 +45,16 @@ func newWorkflowRun(c *cli) *cobra.Command {
 		Long: `Run the tree of a YAML or JSON file, and print its result. "-" reads it from stdin.
 
 A tree that cannot go well is refused before anything runs, with the path of the part
-that is wrong.`,
+that is wrong. --dry-run makes these checks and shows the tree, and starts nothing.`,
 		Example: `flowcli workflow run nightly.yaml --data '["a.csv", "b.csv"]'
-flowcli workflow run nightly.yaml --no-wait
+flowcli workflow run nightly.yaml --no-wait --key night-17
+flowcli workflow run nightly.yaml --dry-run
 flowcli workflow run nightly.yaml --lines names.txt`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	f.define(cmd)
+	cmd.Flags().StringVar(&f.id, "key", "", "another word for --id")
+	dry := cmd.Flags().Bool("dry-run", false, "check sockets, arguments and rights, and show the tree; start nothing")
 	data := defineData(cmd, "the value that comes in: JSON, a Python literal, or text; - reads it from stdin")
 	lines := cmd.Flags().String("lines", "", "a file whose lines come in, as a list of texts without the empty ones; - is stdin")
 	_ = cmd.MarkFlagFilename("lines") // fails for flags that are not there
@@ -79,6 +82,9 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 				return err
 			}
 			request.Data = &list
+		}
+		if *dry {
+			return c.checkWorkflow(cmd.Context(), request)
 		}
 		return c.call(cmd.Context(), request, f)
 	}

@@ -1,37 +1,48 @@
 package main
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
+
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
 )
 
-func TestWorkflowIsShownAsItsTree(t *testing.T) {
-	root, err := tree.Read([]byte(`{"funnel": ["a", {"map": "b"}], "target": {"pipeline": ["c", "d", "d", "d", "d", "d"]}}`))
+// fakeWorkflows outlines a workflow by its ID and state, and has the last call as the step at each path.
+type fakeWorkflows struct {
+	messagesconnect.UnimplementedWorkflowsHandler
+	f *fake
+}
+
+func (w fakeWorkflows) Get(_ context.Context, r *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	call, err := w.f.call(r.Msg.Id)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
-	broken := &messages.Failure{Type: "ValueError", Message: "no\nmore"}
-	calls := []*messages.CallInfo{
-		{Id: "1", Flowparent: "w", Path: "0", State: "finished", Started: 1000, Finished: 3000},
-		{Id: "2", Flowparent: "w", Path: "1.0", State: "finished", Started: 1000}, {Id: "7", Flowparent: "w", Path: "1.2", State: "finished"}, {Id: "3", Flowparent: "w", Path: "1.1", State: "failed", Error: broken},
-		{Id: "4", Flowparent: "w", Path: "target.0", State: "running"}, {Id: "5", Flowparent: "other", Path: "target.1", State: "finished"},
-		{Id: "6", Flowparent: "w", Plug: "p", State: "failed", Error: broken},
-	}
-	w := workflowView{steps: stepsOf(&messages.CallInfo{Id: "w"}, calls)}
-	w.parts(root.Parts, "", "")
-	want := `├ 0     a  finished in 2ms
-├ 1     map b  1 finished, 1 taken over, 1 failed
-│ 1.1   failed: ValueError: no  (flowcli task show 3)
-└ target pipeline
-  ├ target.0 c  running
-  └ target.1 d  not begun, and so 4 more, up to target.5`
-	if got := strings.Join(w.lines, "\n"); got != want {
-		t.Errorf("it is\n%s\nand should be\n%s", got, want)
+	step := &messages.PartInfo{Path: r.Msg.Path, Call: w.f.calls[len(w.f.calls)-1].Id}
+	return connect.NewResponse(&messages.WorkflowInfo{Call: call, Lines: []string{call.Id, call.State}, Parts: []*messages.PartInfo{step}}), nil
+}
+
+func (fakeWorkflows) Check(_ context.Context, r *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	return connect.NewResponse(&messages.WorkflowInfo{Lines: []string{"checked with " + r.Msg.GetData()}}), nil
+}
+
+func TestADryRunOnlyChecks(t *testing.T) {
+	f := socketIn()
+	wants(t, newShell(t, f).pipe("map: "+doThis, "workflow", "run", "-", "--dry-run", "--data", "[1]"), 0, "checked with [1]\n")
+}
+
+func TestAPathShowsWhatItsStepPrinted(t *testing.T) {
+	f := callsIn("running", "finished")
+	f.calls[1].Log = "cleaning b.csv\n"
+	if r := newShell(t, f).run("workflow", "show", f.calls[0].Id, "--path", "1.7"); r.code != 0 || !strings.Contains(r.out, "cleaning b.csv") {
+		t.Errorf("%+v", r)
 	}
 }
 
@@ -39,20 +50,7 @@ func TestWorkflowIsShownAsItsTree(t *testing.T) {
 func TestTheCallOfASavedWorkflowStandsForIt(t *testing.T) {
 	f := callsIn("running", "running")
 	f.calls[0].Workflow = f.calls[1].Id
-	f.calls[1].Attempts = 0
-	f.calls[1].Arguments = &messages.Arguments{Positional: [][]byte{[]byte(`{"event": "approved"}`)}}
-	f.calls[1].Awaits = []*messages.Awaited{{Event: "approved"}}
-	wants(t, newShell(t, f).run("workflow", "show", f.calls[0].Id), 0, "workflow "+f.calls[1].Socket+"  running\n"+
-		"└       event approved  waits for an answer: flowcli workflow answer "+f.calls[1].Id+" approved\n")
-}
-
-func TestARefusedEventSaysSo(t *testing.T) {
-	w := workflowView{call: &messages.CallInfo{Finished: 1, Events: []*messages.Event{{Name: "answered", Note: "approved was refused: too late by ada"}, {Name: "answered", Note: "paid by ada"}}}}
-	for event, want := range map[string]string{"approved": "refused: too late by ada", "paid": "answered by ada", "sent": "not answered"} {
-		if got := w.answered(event, "0"); got != want {
-			t.Errorf("%s: %q, want %q", event, got, want)
-		}
-	}
+	wants(t, newShell(t, f).run("workflow", "show", f.calls[0].Id), 0, f.calls[1].Id+"\nrunning\n")
 }
 
 func TestWorkflowsBeginWhenTheyAreThere(t *testing.T) {

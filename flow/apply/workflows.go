@@ -47,11 +47,14 @@ func (ctx *Context) whyEnded(rec *call.Record) *messages.Failure {
 	f := &messages.Failure{Type: "cancelled", Message: "it was cancelled"}
 	if rec.Error != nil {
 		f = &messages.Failure{Type: rec.Error.Type, Message: rec.Error.Message, Traceback: rec.Error.Traceback, Bases: rec.Error.Bases,
-			Path: rec.Error.Path, Call: rec.Error.Call}
+			Path: rec.Error.Path, Call: rec.Error.Call, Args: rec.Error.Args, Node: rec.Error.Node, Commit: rec.Error.Commit, Attempt: rec.Error.Attempt}
 	}
 	itself := rec.Socket != messages.WorkflowSocket || rec.Error == nil && ctx.Partition.Level >= messages.LevelMembers
 	if f.Call == "" && itself {
 		f.Path, f.Call = rec.Step.Path, rec.ID().String()
+		if ctx.Partition.Level >= messages.LevelStepOrigins {
+			f.Node, f.Commit, f.Attempt = rec.Node, rec.Commit, rec.Attempt
+		}
 	}
 	return f
 }

@@ -111,11 +111,11 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	case messages.Outcome_OK:
 		endFinished(ctx, k, rec, c)
 	case messages.Outcome_BAD_RESULT:
-		endFailed(ctx, k, rec, failure(c, "bad_result"))
+		endFailed(ctx, k, rec, failure(ctx, c, "bad_result"))
 	case messages.Outcome_TIMEOUT:
-		retryOrFail(ctx, k, rec, c, failure(c, "timeout"))
+		retryOrFail(ctx, k, rec, c, failure(ctx, c, "timeout"))
 	default:
-		retryOrFail(ctx, k, rec, c, failure(c, "exception"))
+		retryOrFail(ctx, k, rec, c, failure(ctx, c, "exception"))
 	}
 }
 
@@ -135,8 +135,11 @@ func keepLog(ctx *apply.Context, rec *call.Record, log []byte) {
 
 // failure is the reason that came with an outcome, of the given type unless it
 // has one.
-func failure(c *messages.Complete, kind string) *messages.Failure {
+func failure(ctx *apply.Context, c *messages.Complete, kind string) *messages.Failure {
 	f := call.Bound(c.Failure)
+	if args := c.Failure.GetArgs(); ctx.Partition.Level >= messages.LevelStepOrigins && len(args) <= messages.MaxErrorArgs {
+		f.Args = args
+	}
 	if f.Type == "" {
 		f.Type = kind
 	}

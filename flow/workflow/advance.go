@@ -94,7 +94,7 @@ func (e *Engine) call(s Step, input []byte) {
 
 func (e *Engine) begin(s Step, input []byte) {
 	*e.budget--
-	e.out.Begin = append(e.out.Begin, Begin{s, e.part(s.Part), e.path(s), input, e.takes(s), e.state.Pinned})
+	e.out.Begin = append(e.out.Begin, Begin{s, e.part(s.Part), e.path(s), input, e.takes(s), e.state.Pinned, e.Source})
 }
 
 // leave hands on what a part has given.

@@ -53,6 +53,7 @@ func (e *Engine) ring(n uint32) {
 		e.tx.Delete(alarmKey(e.place, n))
 		if s := (Step{Part: n}); e.take(s) {
 			e.state.Ended++
+			e.takeSource(s)
 			e.waited(s, cell{kind: gave, value: orNull(nil)})
 		}
 		return
@@ -64,6 +65,7 @@ func (e *Engine) ring(n uint32) {
 		e.setAlarm(n, a.At+late)
 	default:
 		e.halt(n)
+		e.Source = nil
 		limit := time.Duration(e.part(n).Time) * time.Millisecond
 		e.fails(Step{Part: n}, &messages.Failure{Type: "timeout", Message: "it has not ended within " + tree.TimeText(limit)})
 	}

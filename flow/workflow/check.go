@@ -15,7 +15,7 @@ func Check(view kv.View, place uint64) (steps []Step, errs []error) {
 	wrong := func(format string, args ...any) {
 		errs = append(errs, fmt.Errorf("workflow %d: "+format, append([]any{place}, args...)...))
 	}
-	e := &Engine{tx: readOnly{view}, place: place, state: Load(view, place), pages: map[uint32][]*messages.Part{}}
+	e := reader(view, place)
 	waiting := 0
 	begun := func(s Step, over bool) {
 		kind, alone := e.part(s.Part).Kind, s.Part == e.state.Root || e.part(e.part(s.Part).Parent).Kind != messages.PartKind_PART_MAP
@@ -74,6 +74,8 @@ func Check(view kv.View, place uint64) (steps []Step, errs []error) {
 	switch {
 	case e.state.Over && (len(open) > 0 || e.state.Step != 0):
 		wrong("it is over, and has %d lists, and step %d", len(open), e.state.Step)
+	case e.state.Over && has(view, sources, place):
+		wrong("it is over, and keeps where a value came from")
 	case !e.state.Over && len(steps)+waiting == 0 && !Waits(view, place) && !Paused(view, place):
 		wrong("it waits for nothing")
 	case e.state.Step != 0 && len(open) > 0:

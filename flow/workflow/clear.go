@@ -27,6 +27,7 @@ func (e *Engine) clearLists(from, to uint32) {
 	})
 	drop(e.tx, key(inputs, e.place, from), key(inputs, e.place, to), func(_, value []byte) { e.values.Unname(messages.References(value)) })
 	drop(e.tx, key(elements, e.place, from), key(elements, e.place, to), nothing)
+	drop(e.tx, key(sources, e.place, from), key(sources, e.place, to), nothing)
 	drop(e.tx, key(hungries, e.place, from), key(hungries, e.place, to), nothing)
 	drop(e.tx, awaitedKey(e.state.Tree, e.place, from), awaitedKey(e.state.Tree, e.place, to), nothing)
 	drop(e.tx, alarmKey(e.place, from), alarmKey(e.place, to), func(k, value []byte) {

@@ -57,6 +57,7 @@ type Begin struct {
 	Takes *messages.Rerun // what it may take over from a workflow that has ended; nil: nothing
 
 	Pinned uint64 // index of the model's log as of which the workflow was sent; 0: that does not matter
+	Source []byte // id of the call whose result comes in; nil: there is none
 }
 
 // Step names a call of a workflow. Each is made once.
@@ -78,6 +79,7 @@ type Engine struct {
 	whole  *messages.WorkflowState // of the workflow that was sent, if this is a member of its map; nil: not asked for yet
 	budget *int                    // steps that the command may begin still, all its workflows together
 	Level  uint32                  // feature level of the partition
+	Source []byte                  // id of the call whose result goes on; nil: there is none
 	pages  map[uint32][]*messages.Part
 	fills  []uint32 // lists that may have room for members: the last one goes first
 	next   []move

@@ -29,6 +29,7 @@ import (
 //	w/p/ place(8) n(4) i(4)     what comes into a step that is held back by a pause
 //	w/z/ sent(8) place(8)       there is something to do when the pause is over
 //	w/a/ place(8) n(4) i(4)     how a part ended that has no call, or a failure was dealt with: as w/r/
+//	w/f/ place(8) n(4) i(4)     id of the call whose result came into a list, a wait, or a step that is held back
 //
 // sent is the place of the workflow that was sent: members of its maps may be workflows of
 // their own, at other places.
@@ -46,6 +47,7 @@ const (
 	held     = "w/p/"
 	resting  = "w/z/"
 	notes    = "w/a/"
+	sources  = "w/f/"
 )
 
 const last = math.MaxUint32 // behind all parts

@@ -65,6 +65,7 @@ func tooLarge(what string, size uint64) *messages.Failure {
 
 func (e *Engine) open(n uint32, l *messages.OpenList) {
 	e.holdsList(Step{Part: n})
+	e.keepSource(Step{Part: n})
 	e.keep(listKey(e.place, n), encode(l))
 	e.fills = append(e.fills, n)
 }
@@ -82,6 +83,7 @@ func (e *Engine) fill(n uint32) {
 		}
 		return
 	}
+	e.recallSource(Step{Part: n})
 	i, child := l.Next, l.Part
 	l.Next++
 	l.UnderWay++
@@ -185,7 +187,11 @@ func (e *Engine) failures(n uint32, l *messages.OpenList) *messages.Failure {
 			break
 		}
 		f := c.failure()
-		told = append(told, fmt.Sprintf("%d %s: %s", i, f.Type, f.Message))
+		if e.Level >= messages.LevelStepOrigins {
+			told = append(told, fmt.Sprintf("member %d (%s: %s)", i, f.Type, f.Message))
+		} else {
+			told = append(told, fmt.Sprintf("%d %s: %s", i, f.Type, f.Message))
+		}
 	}
 	message := fmt.Sprintf("%d of %d members failed: %s", l.Failed, l.Members, strings.Join(told, "; "))
 	if e.Level >= messages.LevelBounds { // a list of lists would tell ten times as much with each level

@@ -59,6 +59,7 @@ func (e *Engine) restsToo() { e.tx.Set(restingKey(e.state.Tree, e.place), nil) }
 func (e *Engine) hold(s Step, input []byte) {
 	e.values.Name(messages.References(input))
 	e.keep(heldKey(e.place, s), input)
+	e.keepSource(s)
 	e.restsToo()
 }
 
@@ -86,6 +87,7 @@ func (e *Engine) release() {
 	}
 	for _, s := range some {
 		input, _ := e.unhold(s)
+		e.takeSource(s)
 		e.begin(s, input)
 	}
 }

@@ -14,6 +14,12 @@ func Known(view kv.View, place uint64) bool {
 	return ok
 }
 
+// Readable says whether there is a workflow at a place whose tree is kept. A member of a map may
+// outlast the workflow whose tree it reads.
+func Readable(view kv.View, place uint64) bool {
+	return Known(view, place) && Known(view, Load(view, place).Tree)
+}
+
 // Places gives the places of all workflows.
 func Places(view kv.View) (places []uint64) {
 	for k := range view.Scan([]byte(states), kv.PrefixEnd([]byte(states))) {
@@ -32,8 +38,7 @@ func Again(view kv.View, place uint64) *messages.Rerun {
 
 // PartOf gives a part of a workflow's tree by its number.
 func PartOf(view kv.View, place uint64, n uint32) *messages.Part {
-	e := &Engine{tx: readOnly{view}, place: place, state: Load(view, place), pages: map[uint32][]*messages.Part{}}
-	return e.part(n)
+	return reader(view, place).part(n)
 }
 
 // Told is a failure as those are told of it who hear of the end of a workflow.

@@ -19,6 +19,7 @@ func (e *Engine) wait(s Step, p *messages.Part, input []byte) {
 	e.put(s)
 	e.state.Begun++
 	*e.budget--
+	e.keepSource(s)
 	e.keepInput(s.Part, input)
 	if p.Kind == messages.PartKind_PART_SLEEP {
 		e.setAlarm(s.Part, e.now+p.Time*1000)
@@ -66,6 +67,7 @@ func (e *Engine) Answer(part uint32, value []byte, f *messages.Failure) Out {
 		return Out{}
 	}
 	e.state.Ended++
+	e.takeSource(s)
 	e.tx.Delete(awaitedKey(e.state.Tree, e.place, part))
 	c := cell{kind: gave, value: value}
 	if f != nil {

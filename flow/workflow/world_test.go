@@ -85,7 +85,9 @@ func (w *world) do(place uint64, command func(*workflow.Engine) workflow.Out) {
 
 func (w *world) open1(place uint64) *workflow.Engine {
 	budget := workflow.Work
-	return workflow.Open(w.tx, w.large, place, w.now, &budget)
+	e := workflow.Open(w.tx, w.large, place, w.now, &budget)
+	e.Level, e.Source = messages.FeatureLevel, []byte("a call")
+	return e
 }
 
 func (w *world) carryOut(place uint64, out workflow.Out) {

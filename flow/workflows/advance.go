@@ -43,6 +43,9 @@ func Advance(ctx *apply.Context) {
 			}
 			e := workflow.Open(ctx.Tx, values.OfWorkflows{Ctx: ctx}, event.Place, ctx.Now, &budget)
 			e.Level = ctx.Partition.Level
+			if e.Level >= messages.LevelStepOrigins {
+				e.Source = ended.GetCall()
+			}
 			carryOut(ctx, event.Place, do(e))
 		}
 	}

@@ -15,6 +15,11 @@ import (
 // it does.
 func answer(ctx *apply.Context, place uint64, m *messages.StartWorkflow) {
 	rec := load(ctx, place)
+	m, refusal := unpacked(ctx, m)
+	if refusal != nil {
+		endAnswered(ctx, place, &messages.EndedStep{State: messages.CallState_FAILED, Error: &messages.Failure{Type: "bad_result", Message: refusal.Reason}})
+		return
+	}
 	if f := unanswerable(ctx, rec, m); f != nil {
 		endAnswered(ctx, place, &messages.EndedStep{State: messages.CallState_FAILED, Error: f})
 		return

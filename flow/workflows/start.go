@@ -32,6 +32,9 @@ func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *mes
 	if reply, refusal, known := calls.AnswerRepeated(ctx, id, c.Content); known {
 		return reply, refusal
 	}
+	if m, refusal = unpacked(ctx, m); refusal != nil {
+		return nil, refusal
+	}
 	if refusal := unfit(ctx, id, m); refusal != nil {
 		return nil, refusal
 	}
@@ -164,7 +167,13 @@ func accept(ctx *apply.Context, id messages.CallID, c *messages.Enqueue, name st
 }
 
 func start(ctx *apply.Context, rec *call.Record, input []byte) {
-	ctx.LetWorkflow(rec.Seq, func(e *workflow.Engine) workflow.Out { return e.Start(input) })
+	source := rec.Taskparent // a member of a map has one
+	ctx.LetWorkflow(rec.Seq, func(e *workflow.Engine) workflow.Out {
+		if e.Level >= messages.LevelStepOrigins {
+			e.Source = source
+		}
+		return e.Start(input)
+	})
 }
 
 // Configure takes over which sinks get workflows, which is all that can be said of their socket.

@@ -156,6 +156,12 @@ const (
 	WorkflowsResumeProcedure = "/flow.v1.Workflows/Resume"
 	// WorkflowsAnswerProcedure is the fully-qualified name of the Workflows's Answer RPC.
 	WorkflowsAnswerProcedure = "/flow.v1.Workflows/Answer"
+	// WorkflowsGetProcedure is the fully-qualified name of the Workflows's Get RPC.
+	WorkflowsGetProcedure = "/flow.v1.Workflows/Get"
+	// WorkflowsCheckProcedure is the fully-qualified name of the Workflows's Check RPC.
+	WorkflowsCheckProcedure = "/flow.v1.Workflows/Check"
+	// WorkflowsMembersProcedure is the fully-qualified name of the Workflows's Members RPC.
+	WorkflowsMembersProcedure = "/flow.v1.Workflows/Members"
 	// TablesSelectProcedure is the fully-qualified name of the Tables's Select RPC.
 	TablesSelectProcedure = "/flow.v1.Tables/Select"
 	// TablesDescribeProcedure is the fully-qualified name of the Tables's Describe RPC.
@@ -1772,6 +1778,14 @@ type WorkflowsClient interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answer answers an event that a workflow waits for, or refuses it.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// Get gives a workflow's tree with what has become of each part.
+	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
+	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
+	// stored, and nothing runs.
+	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
+	// Members waits until the list that a workflow ends with has members that the
+	// client does not know, and gives those.
+	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 }
 
 // NewWorkflowsClient constructs a client for the flow.v1.Workflows service. By default, it uses the
@@ -1809,15 +1823,36 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 			connect.WithSchema(workflowsMethods.ByName("Answer")),
 			connect.WithClientOptions(opts...),
 		),
+		get: connect.NewClient[messages.GetWorkflowRequest, messages.WorkflowInfo](
+			httpClient,
+			baseURL+WorkflowsGetProcedure,
+			connect.WithSchema(workflowsMethods.ByName("Get")),
+			connect.WithClientOptions(opts...),
+		),
+		check: connect.NewClient[messages.RunRequest, messages.WorkflowInfo](
+			httpClient,
+			baseURL+WorkflowsCheckProcedure,
+			connect.WithSchema(workflowsMethods.ByName("Check")),
+			connect.WithClientOptions(opts...),
+		),
+		members: connect.NewClient[messages.MembersRequest, messages.MembersResponse](
+			httpClient,
+			baseURL+WorkflowsMembersProcedure,
+			connect.WithSchema(workflowsMethods.ByName("Members")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // workflowsClient implements WorkflowsClient.
 type workflowsClient struct {
-	rerun  *connect.Client[messages.RerunRequest, messages.SubmitResponse]
-	pause  *connect.Client[messages.SteerRequest, messages.CallInfo]
-	resume *connect.Client[messages.SteerRequest, messages.CallInfo]
-	answer *connect.Client[messages.AnswerRequest, messages.CallInfo]
+	rerun   *connect.Client[messages.RerunRequest, messages.SubmitResponse]
+	pause   *connect.Client[messages.SteerRequest, messages.CallInfo]
+	resume  *connect.Client[messages.SteerRequest, messages.CallInfo]
+	answer  *connect.Client[messages.AnswerRequest, messages.CallInfo]
+	get     *connect.Client[messages.GetWorkflowRequest, messages.WorkflowInfo]
+	check   *connect.Client[messages.RunRequest, messages.WorkflowInfo]
+	members *connect.Client[messages.MembersRequest, messages.MembersResponse]
 }
 
 // Rerun calls flow.v1.Workflows.Rerun.
@@ -1840,6 +1875,21 @@ func (c *workflowsClient) Answer(ctx context.Context, req *connect.Request[messa
 	return c.answer.CallUnary(ctx, req)
 }
 
+// Get calls flow.v1.Workflows.Get.
+func (c *workflowsClient) Get(ctx context.Context, req *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	return c.get.CallUnary(ctx, req)
+}
+
+// Check calls flow.v1.Workflows.Check.
+func (c *workflowsClient) Check(ctx context.Context, req *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	return c.check.CallUnary(ctx, req)
+}
+
+// Members calls flow.v1.Workflows.Members.
+func (c *workflowsClient) Members(ctx context.Context, req *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error) {
+	return c.members.CallUnary(ctx, req)
+}
+
 // WorkflowsHandler is an implementation of the flow.v1.Workflows service.
 type WorkflowsHandler interface {
 	// Rerun runs a workflow that has ended again, as a new one: from where it
@@ -1852,6 +1902,14 @@ type WorkflowsHandler interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answer answers an event that a workflow waits for, or refuses it.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// Get gives a workflow's tree with what has become of each part.
+	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
+	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
+	// stored, and nothing runs.
+	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
+	// Members waits until the list that a workflow ends with has members that the
+	// client does not know, and gives those.
+	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 }
 
 // NewWorkflowsHandler builds an HTTP handler from the service implementation. It returns the path
@@ -1885,6 +1943,24 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 		connect.WithSchema(workflowsMethods.ByName("Answer")),
 		connect.WithHandlerOptions(opts...),
 	)
+	workflowsGetHandler := connect.NewUnaryHandler(
+		WorkflowsGetProcedure,
+		svc.Get,
+		connect.WithSchema(workflowsMethods.ByName("Get")),
+		connect.WithHandlerOptions(opts...),
+	)
+	workflowsCheckHandler := connect.NewUnaryHandler(
+		WorkflowsCheckProcedure,
+		svc.Check,
+		connect.WithSchema(workflowsMethods.ByName("Check")),
+		connect.WithHandlerOptions(opts...),
+	)
+	workflowsMembersHandler := connect.NewUnaryHandler(
+		WorkflowsMembersProcedure,
+		svc.Members,
+		connect.WithSchema(workflowsMethods.ByName("Members")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Workflows/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case WorkflowsRerunProcedure:
@@ -1895,6 +1971,12 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 			workflowsResumeHandler.ServeHTTP(w, r)
 		case WorkflowsAnswerProcedure:
 			workflowsAnswerHandler.ServeHTTP(w, r)
+		case WorkflowsGetProcedure:
+			workflowsGetHandler.ServeHTTP(w, r)
+		case WorkflowsCheckProcedure:
+			workflowsCheckHandler.ServeHTTP(w, r)
+		case WorkflowsMembersProcedure:
+			workflowsMembersHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1918,6 +2000,18 @@ func (UnimplementedWorkflowsHandler) Resume(context.Context, *connect.Request[me
 
 func (UnimplementedWorkflowsHandler) Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Answer is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Get is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Check is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Members is not implemented"))
 }
 
 // TablesClient is a client for the flow.v1.Tables service.

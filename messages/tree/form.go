@@ -24,6 +24,7 @@ type form struct {
 	args        []json.RawMessage
 	named       map[string]json.RawMessage
 	input       *bool
+	only        bool // another way to write input: false
 	spread      bool
 	priority    int32
 	retries     *uint32
@@ -56,6 +57,8 @@ func (f *form) plain(name string) any {
 		return &f.named
 	case "input":
 		return &f.input
+	case "only":
+		return &f.only
 	case "spread":
 		return &f.spread
 	case "priority":
@@ -94,14 +97,14 @@ func (f *form) plain(name string) any {
 
 var (
 	common   = []string{"name", "timeout", "or_else", "on_error"}
-	ofStep   = []string{"args", "named", "input", "spread", "priority", "retries", "retry_delay", "timelimit", "no_retry"}
+	ofStep   = []string{"args", "named", "input", "only", "spread", "priority", "retries", "retry_delay", "timelimit", "no_retry"}
 	ofList   = []string{"concurrency", "errors"}
 	allKinds = []string{"run", "pipeline", "parallel", "funnel", "map", "segment", "sleep", "event"}
 
 	// takes says which fields go with the one that says what a part is.
 	takes = map[string][]string{
 		"run": ofStep, "pipeline": nil, "sleep": nil, "event": {"gives"}, "parallel": ofList, "funnel": append([]string{"target"}, ofList...),
-		"map": append([]string{"over"}, ofList...), "segment": append([]string{"tuples", "size", "priority"}, ofList...),
+		"map": append([]string{"over"}, ofList...), "segment": append([]string{"tuples", "size", "args", "named", "priority", "retries", "retry_delay", "timelimit", "no_retry"}, ofList...),
 	}
 )
 
@@ -153,7 +156,7 @@ func (f *form) kind() (string, error) {
 // step fills in what a step has.
 func (f *form) step(p *Part, socket string) {
 	p.Kind, p.Socket, p.Args, p.Named = KindStep, socket, f.args, f.named
-	p.NoInput, p.Spread, p.Priority = f.input != nil && !*f.input, f.spread, f.priority
+	p.NoInput, p.Spread, p.Priority = f.only || f.input != nil && !*f.input, f.spread, f.priority
 	p.Policy = f.policy()
 }
 
@@ -197,7 +200,10 @@ func (f *form) segments(p *Part) (*Part, error) {
 	if f.size < 1 {
 		return p, &Error{f.path, fmt.Sprintf("size is %d: a segment has at least one tuple", f.size)}
 	}
-	return segment(p, &Part{Kind: KindStep, Socket: f.segment, Spread: true, Priority: f.priority}, f.tuples, f.size)
+	each := new(Part)
+	f.step(each, f.segment)
+	each.Spread = true
+	return segment(p, each, f.tuples, f.size)
 }
 
 // other gives one of the parts that have names of their own.
@@ -227,7 +233,7 @@ func want(name string) string {
 		return "a list"
 	case "named":
 		return "an object"
-	case "input", "spread":
+	case "input", "only", "spread":
 		return "true or false"
 	}
 	return "a whole number in its range"

@@ -18,7 +18,7 @@ import (
 const (
 	MaxBytes       = 16 << 20 // of a document
 	MaxDepth       = 64       // parts that lie in each other
-	MaxParts       = 10_000   // of a tree
+	MaxParts       = 100_000  // of a tree
 	MaxConcurrency = 1024     // members of one list that are under way at a time
 )
 

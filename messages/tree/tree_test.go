@@ -89,7 +89,7 @@ func TestReadingIsBounded(t *testing.T) {
 
 	many := `"emit_one"` + strings.Repeat(`,"emit_one"`, tree.MaxParts/2)
 	_, err = tree.Read([]byte(`{"pipeline":[{"pipeline":[` + many + `]},{"parallel":[` + many + `]}]}`))
-	isWrong(t, "too many", err, "", "more than 10000 parts")
+	isWrong(t, "too many", err, "", "more than 100000 parts")
 	_, err = tree.Read(make([]byte, tree.MaxBytes+1))
 	isWrong(t, "too large", err, "", "bytes")
 }

@@ -95,7 +95,7 @@ func (o oracle) list(p *tree.Part, path string, n int, member func(int) (json.Ra
 		case p.Errors == tree.Collect:
 			results[i] = map[string]any{"error": failed}
 		case p.Errors == tree.Finish:
-			reasons = append(reasons, fmt.Sprintf("%d %s: %s", i, failed.Type, failed.Message))
+			reasons = append(reasons, fmt.Sprintf("member %d (%s: %s)", i, failed.Type, failed.Message))
 		default:
 			return nil, failed
 		}

@@ -92,7 +92,7 @@ class Local(_wire.Here):
     def _own(self, part: dict[str, Any], path: str, given: Any) -> Any:
         if "run" in part:
             args, named = list(part.get("args", ())), dict(part.get("named", {}))
-            if given is not _NOTHING and part.get("input", True):
+            if given is not _NOTHING and part.get("input", True) and not part.get("only"):
                 if part.get("spread") and isinstance(given, dict):
                     named = {**given, **named}
                 else:
@@ -114,13 +114,14 @@ class Local(_wire.Here):
         if "segment" in part:
             tuples, size = part["tuples"], part["size"]
             groups = [tuples[i : i + size] for i in range(0, len(tuples), size)]
-            return self._list({}, path, [({"map": part["segment"], "over": g, "spread": True}, _NOTHING) for g in groups])
+            each = {"run": part["segment"], "spread": True, "args": part.get("args", ()), "named": part.get("named", {})}
+            return self._list(part, path, [({"map": each, "over": g}, _NOTHING) for g in groups])
         over = part.get("over", given)
         if not isinstance(over, list):
             raise _Failed("not_a_list", f"a map is over a list, and what came in is {_kind(over)}", path)
         member = part["map"]
         if isinstance(member, str):  # what a step may have stands beside map
-            member = {"run": member, **{k: v for k, v in part.items() if k in ("args", "named", "spread")}}
+            member = {"run": member, **{k: v for k, v in part.items() if k in ("args", "named", "spread", "input", "only")}}
         return self._list(part, path, [(member, element) for element in over])
 
     def _event(self, part: dict[str, Any], path: str, given: Any) -> Any:
@@ -143,7 +144,7 @@ class Local(_wire.Here):
                 if way == "stop":
                     raise
                 values.append({"error": failed.failure})
-                reasons.append(f"{i} {failed.failure['type']}: {failed.failure['message']}")
+                reasons.append(f"member {i} ({failed.failure['type']}: {failed.failure['message']})")
         if never is not None:
             raise never
         if reasons and way == "finish":

@@ -56,6 +56,9 @@ export interface Methods {
   "Workflows/Pause": { takes: SteerRequest; gives: CallInfo };
   "Workflows/Resume": { takes: SteerRequest; gives: CallInfo };
   "Workflows/Answer": { takes: AnswerRequest; gives: CallInfo };
+  "Workflows/Get": { takes: GetWorkflowRequest; gives: WorkflowInfo };
+  "Workflows/Check": { takes: RunRequest; gives: WorkflowInfo };
+  "Workflows/Members": { takes: MembersRequest; gives: MembersResponse };
   "Tables/Select": { takes: SelectRequest; gives: SelectResponse };
   "Tables/Describe": { takes: DescribeRequest; gives: DescribeResponse };
   "Compose/Export": { takes: ExportRequest; gives: ExportResponse };
@@ -133,6 +136,10 @@ export interface Failure {
   path?: string;
   call?: string;
   retryAfter?: string;
+  args?: string;
+  node?: string;
+  commit?: string;
+  attempt?: number;
 }
 
 export interface Event {
@@ -1330,6 +1337,44 @@ export interface AnswerRequest {
   refuse?: boolean;
   reason?: string;
   owner?: string;
+}
+
+export interface GetWorkflowRequest {
+  id?: string;
+  path?: string;
+  steps?: boolean;
+}
+
+export interface WorkflowInfo {
+  call?: CallInfo;
+  lines?: string[];
+  parts?: PartInfo[];
+  steps?: PartInfo[];
+}
+
+export interface PartInfo {
+  path?: string;
+  kind?: string;
+  socket?: string;
+  state?: string;
+  call?: string;
+  counts?: Record<string, number>;
+}
+
+export interface MembersRequest {
+  id?: string;
+  known?: string;
+  timeout?: string;
+}
+
+export interface MembersResponse {
+  members?: ListMember[];
+  ended?: boolean;
+}
+
+export interface ListMember {
+  index?: number;
+  result?: string;
 }
 
 export interface SelectRequest {

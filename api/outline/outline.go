@@ -1,0 +1,230 @@
+package outline
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+const (
+	// leastAlike is how many equal neighbours make one line.
+	leastAlike = 4
+
+	orElse = "or_else"
+)
+
+// Plan outlines a tree that has not been sent, with the parts that only run after a failure.
+func Plan(name string, root *tree.Part) *messages.WorkflowInfo {
+	d := &drawing{Run: NewRun(nil), plan: true, info: &messages.WorkflowInfo{Lines: []string{strings.TrimSpace("workflow " + name)}}}
+	d.whole(root)
+	return d.info
+}
+
+// Outline shows the part at a path; an empty path is the whole. The error says that there is no such part.
+func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, error) {
+	title := strings.TrimSuffix(fmt.Sprintf("workflow %s  %s: %s", r.call.Socket, r.call.State, r.call.Waiting), ": ")
+	d := &drawing{Run: r, info: &messages.WorkflowInfo{Call: r.call, Lines: []string{title}}}
+	if path == "" || path == tree.Root {
+		d.whole(root)
+	} else if p := r.find(root, path); p != nil {
+		d.parts([]placed{{p, path}}, "")
+	} else {
+		return nil, &tree.Error{Path: path, Reason: "there is no such part, or it is a member that has not begun"}
+	}
+	if r.CutAt > 0 {
+		d.line(fmt.Sprintf("only the first %d calls of its run are counted", r.CutAt))
+	}
+	return d.info, nil
+}
+
+// find gives the part at a path; nil: there is none.
+func (r *Run) find(p *tree.Part, path string) *tree.Part {
+	at := ""
+	for label := range strings.SplitSeq(path, ".") {
+		at = tree.Path(at, label)
+		within := inside(p)
+		switch i := slices.IndexFunc(within, func(p *tree.Part) bool { return p.Label == label }); {
+		case label == orElse && p.OrElse != nil:
+			p = p.OrElse
+		case p.Kind == tree.KindMap && r.byPath[at] != nil && label != "":
+			p = p.Parts[0]
+		case i >= 0:
+			p = within[i]
+		default:
+			return nil
+		}
+	}
+	return p
+}
+
+// inside gives the parts of a part. The members of a funnel stand beside its target.
+func inside(p *tree.Part) []*tree.Part {
+	if len(p.Parts) > 0 && p.Parts[0].Label == "" {
+		return slices.Concat(p.Parts[0].Parts, p.Parts[1:])
+	}
+	return p.Parts
+}
+
+// placed is a part with its path.
+type placed struct {
+	*tree.Part
+	path string
+}
+
+type drawing struct {
+	*Run
+	plan bool // nothing has run, so parts have no state
+	info *messages.WorkflowInfo
+}
+
+func (d *drawing) line(text string) {
+	d.info.Lines = append(d.info.Lines, strings.TrimRight(text, " "))
+}
+
+func (d *drawing) whole(root *tree.Part) {
+	top := []placed{{root, ""}}
+	if len(root.Parts) > 0 && root.Kind != tree.KindMap {
+		top = d.below(top[0])
+	}
+	if d.plan && root.OnError != nil {
+		top = append(top, placed{root.OnError, "on_error"})
+	}
+	d.parts(top, "")
+}
+
+// below gives the parts that are drawn under a part.
+func (d *drawing) below(p placed) (parts []placed) {
+	if p.Kind != tree.KindMap || d.plan && p.Parts[0].Kind != tree.KindStep {
+		for _, member := range inside(p.Part) {
+			parts = append(parts, placed{member, tree.Path(p.path, member.Label)})
+		}
+	}
+	if path := tree.Path(p.path, orElse); p.OrElse != nil && (d.plan || d.begun[path]) {
+		parts = append(parts, placed{p.OrElse, path})
+	}
+	return parts
+}
+
+func (d *drawing) parts(parts []placed, indent string) {
+	for len(parts) > 0 {
+		p, n := parts[0], d.alike(parts)
+		branch, stem := "├ ", "│ "
+		if n == len(parts) {
+			branch, stem = "└ ", "  "
+		}
+		text := d.describe(p)
+		for _, same := range parts[1:n] {
+			d.describe(same)
+		}
+		if n > 1 {
+			text += fmt.Sprintf(", and so %d more, up to %s", n-1, parts[n-1].path)
+		}
+		d.line(fmt.Sprintf("%s%-5s %s", indent+branch, p.path, text))
+		if p.Kind == tree.KindMap {
+			d.notable(p.path, indent+stem)
+		}
+		d.parts(d.below(p), indent+stem)
+		parts = parts[n:]
+	}
+}
+
+// alike is how many parts from the first on are steps of one socket in the same state, with nothing else to tell.
+func (d *drawing) alike(parts []placed) int {
+	first := parts[0]
+	n := slices.IndexFunc(parts, func(p placed) bool {
+		s := d.byPath[p.path]
+		return p.Kind != tree.KindStep || p.Socket != first.Socket || p.Name != first.Name || s.word() != d.byPath[first.path].word() ||
+			s != nil && (s.failed || s.progress) || len(d.below(p)) > 0
+	})
+	if n < 0 {
+		n = len(parts)
+	}
+	if n < leastAlike {
+		return 1
+	}
+	return n
+}
+
+// describe lists a part for programs, and gives its text for people.
+func (d *drawing) describe(p placed) string {
+	part := &messages.PartInfo{Path: p.path, Kind: string(p.Kind), Socket: p.Socket}
+	d.info.Parts = append(d.info.Parts, part)
+	what := strings.TrimSpace(string(p.Kind) + " " + p.Name)
+	switch p.Kind {
+	case tree.KindStep:
+		what = p.Socket
+	case tree.KindMap:
+		part.Socket = p.Parts[0].Socket
+		what = strings.TrimSpace(what + " " + part.Socket)
+	case tree.KindSleep:
+		what += " " + tree.TimeText(p.Sleep)
+	case tree.KindEvent:
+		what += " " + p.Event
+	}
+	if d.plan {
+		return what
+	}
+	return what + "  " + d.became(p, part)
+}
+
+// became fills in what has become of a part, and gives that as a text.
+func (d *drawing) became(p placed, part *messages.PartInfo) (text string) {
+	switch p.Kind {
+	case tree.KindStep:
+		s := d.byPath[p.path]
+		part.State, text = s.word(), s.word()
+		if s != nil {
+			part.Call, text = s.id, text+s.detail
+		}
+	case tree.KindMap:
+		part.Counts, text = d.count(p.path)
+	case tree.KindEvent:
+		part.State, text = d.answered(p.Event, p.path)
+	}
+	return text
+}
+
+// count counts the members of a map by their states.
+func (d *drawing) count(path string) (map[string]uint32, string) {
+	counts, states := map[string]uint32{}, []string{}
+	for _, s := range d.members[path] {
+		if counts[s.word()]++; counts[s.word()] == 1 {
+			states = append(states, s.word())
+		}
+	}
+	if n := d.ToCome[path]; n > 0 {
+		counts["to come"], states = n, append(states, "to come")
+	}
+	if len(states) == 0 {
+		return nil, notBegun
+	}
+	for i, state := range states {
+		states[i] = strconv.Itoa(int(counts[state])) + " " + state
+	}
+	return counts, strings.Join(states, ", ")
+}
+
+// notable draws the first members of a map that failed, then those that tell their progress.
+func (d *drawing) notable(path, indent string) {
+	draw := func(s *step) { d.line(fmt.Sprintf("%s%-5s %s%s", indent, s.path, s.state, s.detail)) }
+	failed := 0
+	for _, s := range d.members[path] {
+		if s.failed {
+			if failed++; failed <= mostShown {
+				draw(s)
+			}
+		}
+	}
+	if failed > mostShown {
+		d.line(fmt.Sprintf("%s… and %d more", indent, failed-mostShown))
+	}
+	for _, s := range d.members[path] {
+		if s.progress && !s.failed {
+			draw(s)
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package outline
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+func read(t *testing.T, document string) *tree.Part {
+	t.Helper()
+	root, err := tree.Read([]byte(document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+// shows holds the lines below the title against a text.
+func shows(t *testing.T, r *Run, root *tree.Part, path, want string) *messages.WorkflowInfo {
+	t.Helper()
+	info, err := r.Outline(root, path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := "\n" + strings.Join(info.Lines[1:], "\n"); got != want {
+		t.Errorf("path %q is%s\nand should be%s", path, got, want)
+	}
+	return info
+}
+
+func runOf(calls []*messages.CallInfo) *Run {
+	r := NewRun(&messages.CallInfo{Id: "w"})
+	r.Add(calls...)
+	return r
+}
+
+func TestWorkflowIsShownAsItsTree(t *testing.T) {
+	root := read(t, `{"funnel": ["a", {"map": "b"}], "target": {"pipeline": ["c", "d", "d", "d", "d", "d"]}}`)
+	broken := &messages.Failure{Type: "ValueError", Message: "no\nmore"}
+	r := runOf([]*messages.CallInfo{
+		{Id: "1", Flowparent: "w", Path: "0", State: "finished", Started: 1000, Finished: 3000},
+		{Id: "2", Flowparent: "w", Path: "1.0", State: "finished", Started: 1000},
+		{Id: "7", Flowparent: "w", Path: "1.2", State: "finished"},
+		{Id: "3", Flowparent: "w", Path: "1.1", State: "failed", Error: broken},
+		{Id: "4", Flowparent: "w", Path: "target.0", State: "running"},
+		{Id: "5", Flowparent: "other", Path: "target.1", State: "finished"},
+		{Id: "6", Flowparent: "w", Plug: "p", State: "failed", Error: broken},
+	})
+	r.ToCome = map[string]uint32{"1": 97}
+	r.AskProgress(func(string) *messages.Progress { return &messages.Progress{Done: 3, Total: 9} })
+	info := shows(t, r, root, "", `
+├ 0     a  finished in 2ms
+├ 1     map b  1 finished, 1 taken over, 1 failed, 97 to come
+│ 1.1   failed: ValueError: no  (flowcli task show 3)
+└ target pipeline
+  ├ target.0 c  running; 3 of 9 done
+  └ target.1 d  not begun, and so 4 more, up to target.5`)
+	if len(info.Parts) != 9 || !maps.Equal(info.Parts[1].Counts, map[string]uint32{"finished": 1, "taken over": 1, "failed": 1, "to come": 97}) {
+		t.Errorf("its parts are %v", info.Parts)
+	}
+	shows(t, r, root, "1.2", "\n└ 1.2   b  taken over")
+	shows(t, r, root, "target.3", "\n└ target.3 d  not begun")
+	for _, path := range []string{"2", "1.3", "1.", ".", "0.0", "0.or_else", "target.-1"} {
+		if _, err := r.Outline(root, path); err == nil {
+			t.Errorf("there is a part %q", path)
+		}
+	}
+}
+
+func TestStepsOfAnAnsweredWorkflowAreNotTakenForOwn(t *testing.T) {
+	shows(t, runOf([]*messages.CallInfo{
+		{Id: "1", Flowparent: "w", Path: "0", State: "running", Workflow: "x"},
+		{Id: "x", Flowparent: "1", Path: "0", State: "running", IsWorkflow: true},
+		{Id: "2", Flowparent: "x", Path: "1", State: "running"},
+	}), read(t, `{"pipeline": ["a", "b"]}`), "", `
+├ 0     a  running, by a workflow of its own  (flowcli workflow show x)
+└ 1     b  not begun`)
+}
+
+func TestAMemberThatIsAWorkflowCountsOnce(t *testing.T) {
+	root := read(t, `{"map": {"run": "a", "or_else": "b"}}`)
+	r := runOf([]*messages.CallInfo{
+		{Id: "m", Flowparent: "w", Path: "0", State: "running", IsWorkflow: true},
+		{Id: "1", Flowparent: "m", Path: "0", State: "cancelled"},
+		{Id: "2", Flowparent: "m", Path: "0.or_else", State: "queued"},
+	})
+	shows(t, r, root, "", "\n└       map a  1 running")
+	shows(t, r, root, "0", "\n└ 0     a  cancelled\n  └ 0.or_else b  queued")
+}
+
+func TestEventsSayWhatBecameOfThem(t *testing.T) {
+	r := NewRun(&messages.CallInfo{Id: "w", Finished: 1, Awaits: []*messages.Awaited{{Event: "seen", Path: "3"}},
+		Events: []*messages.Event{{Name: "answered", Note: "approved was refused: too late by ada"}, {Name: "answered", Note: "all paid by ada"}}})
+	shows(t, r, read(t, `{"parallel": [{"event": "approved"}, {"event": "all paid"}, {"event": "sent"}, {"event": "seen"}]}`), "", `
+├ 0     event approved  refused: too late by ada
+├ 1     event all paid  answered by ada
+├ 2     event sent  not answered
+└ 3     event seen  waits for an answer: flowcli workflow answer w seen`)
+}
+
+func TestAPlanHasAllThatMayRun(t *testing.T) {
+	plan := Plan("nightly", read(t, `{"pipeline": [{"map": {"pipeline": ["a"]}}, {"run": "b", "or_else": "c"}], "on_error": "d"}`))
+	want := `workflow nightly
+├ 0     map
+│ └ 0.*   pipeline
+│   └ 0.*.0 a
+├ 1     b
+│ └ 1.or_else c
+└ on_error d`
+	if got := strings.Join(plan.Lines, "\n"); got != want {
+		t.Errorf("it is\n%s\nand should be\n%s", got, want)
+	}
+}

@@ -1,0 +1,160 @@
+// Package outline shows a workflow as its tree, with what has become of each part: as lines for
+// people, and as parts with counts for programs. It only computes; its caller reads the calls.
+package outline
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+const (
+	// mostShown bounds the failed members that a map shows, and the running steps that are asked for their progress.
+	mostShown = 10
+	// mostMessage bounds the characters of an error's message in a line.
+	mostMessage = 200
+
+	notBegun  = "not begun"
+	takenOver = "taken over"
+)
+
+// Run is a workflow with the calls that it has made.
+type Run struct {
+	ToCome map[string]uint32 // members that open lists have yet to begin, by path
+	CutAt  int               // only so many calls were read; 0: all were
+
+	call    *messages.CallInfo
+	all     []*step
+	callers map[string]bool    // ids that steps name as their flowparent; true: their paths are those of this tree
+	byPath  map[string]*step   // a member of a map that is a workflow gives way to its step of the same path
+	members map[string][]*step // by the path of their list
+	begun   map[string]bool    // paths of or_else parts that have a call
+}
+
+// step is the little that is kept of a call, since there may be 100,000.
+type step struct {
+	id, path, socket, state string
+	detail                  string // what follows the state in its line
+	failed, taken, workflow bool
+	progress                bool // detail says how far it is
+}
+
+// NewRun begins with the workflow's own call.
+func NewRun(call *messages.CallInfo) *Run {
+	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{}, begun: map[string]bool{}}
+}
+
+// Add takes calls of the run, the oldest first, and keeps those that are steps.
+func (r *Run) Add(calls ...*messages.CallInfo) {
+	for _, call := range calls {
+		own, within := r.callers[call.Flowparent]
+		if !within || call.Plug != "" {
+			continue
+		}
+		s := stepOf(call)
+		r.all = append(r.all, s)
+		if s.workflow {
+			// The workflow that a function answers with is another tree, with paths of its own.
+			r.callers[call.Id] = own && call.IsWorkflow
+		}
+		if own {
+			r.place(s)
+		}
+	}
+}
+
+func (r *Run) place(s *step) {
+	dot := strings.LastIndexByte(s.path, '.')
+	if _, err := strconv.Atoi(s.path[dot+1:]); err == nil && r.byPath[s.path] == nil {
+		list := s.path[:max(dot, 0)]
+		r.members[list] = append(r.members[list], s)
+	}
+	r.byPath[s.path] = s
+	for at := strings.LastIndex(s.path, orElse); at >= 0; at = strings.LastIndex(s.path[:at], orElse) {
+		r.begun[s.path[:at+len(orElse)]] = true
+	}
+}
+
+func stepOf(call *messages.CallInfo) *step {
+	s := &step{id: call.Id, path: call.Path, socket: call.Socket, state: call.State, failed: call.Error != nil, workflow: call.IsWorkflow || call.Workflow != ""}
+	switch {
+	case s.failed:
+		message, _, _ := strings.Cut(call.Error.Message, "\n")
+		s.detail = fmt.Sprintf(": %s: %.*s  (flowcli task show %s)", call.Error.Type, mostMessage, message, call.Id)
+	case call.Workflow != "":
+		s.detail = ", by a workflow of its own  (flowcli workflow show " + call.Workflow + ")"
+	case call.Finished != 0 && call.Started != 0:
+		s.detail = " in " + (time.Duration(call.Finished-call.Started) * time.Microsecond).Round(100*time.Microsecond).String()
+	case call.State == "finished":
+		s.taken = call.Started == 0 && !call.IsWorkflow // no slot ran it: a rerun has copied its result
+	case call.Waiting != "":
+		s.detail = ": " + call.Waiting
+	}
+	return s
+}
+
+// word is the state of a step as an outline counts it.
+func (s *step) word() string {
+	switch {
+	case s == nil:
+		return notBegun
+	case s.taken:
+		return takenOver
+	}
+	return s.state
+}
+
+// AskProgress adds how far the first few running functions say that they are.
+func (r *Run) AskProgress(ask func(id string) *messages.Progress) {
+	asked := 0
+	for _, s := range r.all {
+		if s.state != "running" || s.workflow {
+			continue
+		}
+		if asked++; asked > mostShown {
+			return
+		}
+		switch p := ask(s.id); {
+		case p.GetTotal() > 0:
+			s.detail, s.progress = fmt.Sprintf("%s; %d of %d done", s.detail, p.Done, p.Total), true
+		case p != nil:
+			s.detail, s.progress = fmt.Sprintf("%s; %d done", s.detail, p.Done), true
+		}
+	}
+}
+
+// Steps lists the calls at a path and below it, the oldest first. The root also has those of workflows
+// that its functions answered with.
+func (r *Run) Steps(path string) (steps []*messages.PartInfo) {
+	for _, s := range r.all {
+		if path == "" || path == tree.Root || r.byPath[s.path] == s && strings.HasPrefix(s.path+".", path+".") {
+			steps = append(steps, &messages.PartInfo{Path: s.path, Socket: s.socket, State: s.state, Call: s.id})
+		}
+	}
+	return steps
+}
+
+// answered says what has become of an event: as a state, and as a text.
+func (r *Run) answered(event, path string) (state, text string) {
+	for _, e := range r.call.GetAwaits() {
+		if e.Path == path {
+			return "waiting", "waits for an answer: flowcli workflow answer " + r.call.Id + " " + event
+		}
+	}
+	for _, e := range r.call.GetEvents() {
+		if how, ok := strings.CutPrefix(e.Note+" ", event+" "); ok && e.Name == "answered" {
+			if refused, no := strings.CutPrefix(how, "was "); no {
+				return "refused", strings.TrimSpace(refused)
+			}
+			return "answered", strings.TrimSpace("answered " + how)
+		}
+	}
+	if r.call.Finished != 0 { // it is not kept whether it was waited for
+		return "not answered", "not answered"
+	}
+	return notBegun, notBegun
+}

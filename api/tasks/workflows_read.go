@@ -1,0 +1,119 @@
+package tasks
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/api/outline"
+	"github.com/elasticcode/flow/api/rpc"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// maxRead bounds the calls of a run that are read for an outline. The largest list fits.
+const maxRead = 101_000
+
+// Check refuses a workflow as Submit would, and stores nothing.
+func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	start, err := w.prepare(bounded, request.Header(), request.Msg)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, opWorkflow, start.GetName())
+	}
+	if _, err := takeApart(w.cluster.Level(), start); err != nil {
+		return nil, err
+	}
+	root, err := tree.Read([]byte(request.Msg.Workflow))
+	if err != nil {
+		return nil, wrongTree(start.Name, err)
+	}
+	return connect.NewResponse(outline.Plan(start.Name, root)), nil
+}
+
+// Members waits for members of the list that a workflow ends with.
+func (w *Workflows) Members(ctx context.Context, request *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error) {
+	return rpc.Respond(w.Calls.AwaitMembers(ctx, request.Msg))
+}
+
+// Get gives a workflow's tree with what has become of each part.
+func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	const op = "show workflow"
+	m := request.Msg
+	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true}))
+	if err != nil {
+		return nil, err
+	}
+	call := got.Msg
+	if !call.IsWorkflow {
+		return nil, messages.Errorf(messages.Invalid, op, m.Id, "it is a call of %s, and no workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
+	}
+	root, err := treeOf(op, call)
+	if err != nil {
+		return nil, err
+	}
+	run := outline.NewRun(call)
+	if err := w.readSteps(ctx, run, call.Tracking); err != nil {
+		return nil, err
+	}
+	w.readProgress(ctx, run, call)
+	info, err := run.Outline(root, m.Path)
+	if err != nil {
+		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` has the paths", m.Id)
+	}
+	if m.Steps {
+		info.Steps = run.Steps(m.Path)
+	} else {
+		call.Arguments, call.Result = nil, nil // they may be megabytes, and watchers ask again and again
+	}
+	return connect.NewResponse(info), nil
+}
+
+// treeOf reads the document of a workflow. A member of a map and an on_error have none of their own.
+func treeOf(op string, call *messages.CallInfo) (*tree.Part, error) {
+	if given := call.GetArguments().GetPositional(); len(given) > 0 {
+		if root, err := tree.Read(given[0]); err == nil {
+			return root, nil
+		}
+	}
+	refusal := messages.Errorf(messages.Invalid, op, call.Id, "it is a part of workflow %s", call.Parent)
+	if call.Path == "" {
+		return nil, refusal.WithHint("flowcli ls call %s --graph", call.Id)
+	}
+	return nil, refusal.WithHint("flowcli workflow show %s --path %s", call.Parent, call.Path)
+}
+
+// readSteps reads the calls of a run that the caller may see.
+func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, tracking string) error {
+	list := &messages.ListCallsRequest{Tracking: tracking, Ascend: true, Rows: messages.MaxPageRows}
+	for read := 0; read < maxRead; read += messages.MaxPageRows {
+		page, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		if err != nil {
+			return err
+		}
+		run.Add(page.Msg.Calls...)
+		if list.PageToken = page.Msg.NextPageToken; list.PageToken == "" {
+			return nil
+		}
+	}
+	run.CutAt = maxRead
+	return nil
+}
+
+// readProgress adds how far lists and running functions are. Where a node does not tell, the outline does without.
+func (w *Workflows) readProgress(ctx context.Context, run *outline.Run, call *messages.CallInfo) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	if id, err := messages.ParseCallID(call.Id); err == nil {
+		standing, _ := w.Calls.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, call.Position.GetIndex())
+		call.Progress, run.ToCome = standing.GetProgress(), standing.GetToCome()
+	}
+	run.AskProgress(func(id string) *messages.Progress {
+		now, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: id, Progress: true}))
+		if err != nil {
+			return nil
+		}
+		return now.Msg.Progress
+	})
+}

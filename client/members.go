@@ -1,0 +1,52 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Member is one element of the list that a workflow gives.
+type Member struct {
+	Index  int             // its place in the list, from 0
+	Result json.RawMessage // as it stands in the list
+}
+
+// Members gives the elements of the workflow's result, each once. If the workflow ends with a map or a
+// parallel, they come as they end; otherwise they come when the workflow has finished. A workflow that fails
+// gives the members that had finished, and then its *CallError. Other errors are those of Wait.
+func (s *Started) Members(ctx context.Context) iter.Seq2[Member, error] {
+	return func(yield func(Member, error) bool) {
+		var known messages.Known
+		for ended := false; !ended; {
+			request := &messages.MembersRequest{Id: s.ID, Known: known}
+			response, err := doAs(ctx, s.client, asks{room: true}, func(ctx context.Context, to *lane) (*messages.MembersResponse, error) {
+				return answer(to.flows.Members(ctx, connect.NewRequest(request)))
+			})
+			if err != nil {
+				yield(Member{}, err)
+				return
+			}
+			for _, m := range response.Members {
+				if known = known.With(int(m.Index)); !yield(Member{int(m.Index), json.RawMessage(m.Result)}, nil) {
+					return
+				}
+			}
+			ended = response.Ended
+		}
+		var all []json.RawMessage
+		if err := s.Wait(ctx, &all); err != nil {
+			yield(Member{}, err)
+			return
+		}
+		for i, result := range all {
+			if !known.Has(i) && !yield(Member{i, result}, nil) {
+				return
+			}
+		}
+	}
+}
