@@ -129,6 +129,17 @@ var methods = map[string]Rule{
 		return []Need{on(messages.Kind_KIND_SOCKET, m.Socket, readSocket)}
 	}),
 
+	tasks + "SummarizeDead":     {who: filtered},
+	objects + "ListFlows":       {who: filtered},
+	objects + "PreviewSchedule": {who: known},
+	objects + "Place":           asks(func(*messages.PlaceRequest) []Need { return []Need{{Any: []Right{"UPDATE_SOCKET"}}} }), // a view is everybody's
+	objects + "ListCommits": asks(func(m *messages.ListCommitsRequest) []Need {
+		return []Need{on(messages.Kind_KIND_PROCESSOR, m.Processor, ViewProcessorCode)}
+	}),
+	objects + "ListVersions": asks(func(m *messages.ListVersionsRequest) []Need {
+		return []Need{on(messages.Kind_KIND_PROCESSOR, m.Processor, ViewProcessorCode)}
+	}),
+
 	table + "Select":   {who: filtered}, // it reads by the methods above
 	table + "Describe": {who: known},
 

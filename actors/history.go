@@ -28,6 +28,7 @@ type history struct {
 	sockets map[string][]minute // by id
 	size    int                 // of all lists of sockets
 	cut     int64               // minutes of sockets before this are gone
+	recent  rates
 }
 
 // minute sums up calls.
@@ -55,6 +56,7 @@ func (h *history) count(c *messages.Call) {
 	if h.sockets == nil {
 		h.sockets = map[string][]minute{}
 	}
+	h.recent.count(c.Socket, c.Finished)
 	h.all, _ = counted(h.all, at, c)
 	list, grew := counted(h.sockets[c.Socket], at, c)
 	if h.sockets[c.Socket] = list; !grew {
@@ -117,6 +119,9 @@ func (h *history) forget(before int64) {
 func (h *history) tell(q *messages.HistoryQuery) *messages.History {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if q.Rates {
+		return &messages.History{Rates: h.recent.tell(time.Now().UnixMicro())}
+	}
 	list, told := h.all, &messages.History{Since: h.since}
 	if q.Socket != "" {
 		list, told.Since = h.sockets[q.Socket], max(h.since, h.cut)

@@ -3551,6 +3551,7 @@ type FindCallsRequest struct {
 	Tracking      string   `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	Rows          int32    `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"` // a page; default 10, at most 100
 	PageToken     string   `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Key           string   `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"` // only the calls that a client sent with this key, at once; the other fields are ignored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3651,6 +3652,13 @@ func (x *FindCallsRequest) GetRows() int32 {
 func (x *FindCallsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *FindCallsRequest) GetKey() string {
+	if x != nil {
+		return x.Key
 	}
 	return ""
 }
@@ -3782,7 +3790,8 @@ type UpdateRequest struct {
 	Object        *Object                `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
 	Fields        []string               `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"` // e.g. "processor.concurrency"
 	Expect        uint64                 `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
-	Grace         int64                  `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"` // of a node that this disables: milliseconds that calls may still run there, at most a week; 0: 10 s
+	Grace         int64                  `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"`                                   // of a node that this disables: milliseconds that calls may still run there, at most a week; 0: 10 s
+	ExpectCode    *string                `protobuf:"bytes,20,opt,name=expect_code,json=expectCode,proto3,oneof" json:"expect_code,omitempty"` // of a task: CONFLICT unless this text is in the place of its function; empty: unless none is
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3857,6 +3866,13 @@ func (x *UpdateRequest) GetGrace() int64 {
 		return x.Grace
 	}
 	return 0
+}
+
+func (x *UpdateRequest) GetExpectCode() string {
+	if x != nil && x.ExpectCode != nil {
+		return *x.ExpectCode
+	}
+	return ""
 }
 
 type DeleteRequest struct {
@@ -4658,7 +4674,11 @@ type TopologyRequest struct {
 	// Of more sockets than rows, those that matter, and not the first by name: those in trouble, what
 	// is plugged to them, and the busiest. Not with waiting, which chooses by itself.
 	Weighed       bool     `protobuf:"varint,8,opt,name=weighed,proto3" json:"weighed,omitempty"`
-	Keep          []string `protobuf:"bytes,9,rep,name=keep,proto3" json:"keep,omitempty"` // with weighed: ids of sockets that are among them in any case, so that a picture stays
+	Keep          []string `protobuf:"bytes,9,rep,name=keep,proto3" json:"keep,omitempty"`                                // with weighed: ids of sockets that are among them in any case, so that a picture stays
+	Connected     bool     `protobuf:"varint,10,opt,name=connected,proto3" json:"connected,omitempty"`                    // with around: all that plugs connect with it, whatever the depth
+	Rates         bool     `protobuf:"varint,11,opt,name=rates,proto3" json:"rates,omitempty"`                            // with what ended lately, for which every node is asked
+	View          string   `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`                               // with the places that sockets have in this view
+	RoutingKey    string   `protobuf:"bytes,13,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // with queue: only those that take what is published with this key
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4756,6 +4776,34 @@ func (x *TopologyRequest) GetKeep() []string {
 	return nil
 }
 
+func (x *TopologyRequest) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *TopologyRequest) GetRates() bool {
+	if x != nil {
+		return x.Rates
+	}
+	return false
+}
+
+func (x *TopologyRequest) GetView() string {
+	if x != nil {
+		return x.View
+	}
+	return ""
+}
+
+func (x *TopologyRequest) GetRoutingKey() string {
+	if x != nil {
+		return x.RoutingKey
+	}
+	return ""
+}
+
 type TopologyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sockets       []*FlowSocket          `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // by name, unless asked otherwise
@@ -4831,6 +4879,11 @@ type FlowSocket struct {
 	Figures       *SocketFigures         `protobuf:"bytes,10,opt,name=figures,proto3" json:"figures,omitempty"`                      // absent: its partition gives no answer
 	Oldest        *Explanation           `protobuf:"bytes,11,opt,name=oldest,proto3" json:"oldest,omitempty"`                        // why its oldest call waits, or what its gate misses; absent: nothing waits
 	Inputs        []*GateInput           `protobuf:"bytes,12,rep,name=inputs,proto3" json:"inputs,omitempty"`                        // of its gate, if that holds something: without the arrivals
+	Place         *Point                 `protobuf:"bytes,13,opt,name=place,proto3" json:"place,omitempty"`                          // absent: nobody has placed it in this view
+	Rate          *float64               `protobuf:"fixed64,14,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                    // calls that ended in a second, over the last ten; absent: not asked for, or a node did not tell
+	QueueType     string                 `protobuf:"bytes,15,opt,name=queue_type,json=queueType,proto3" json:"queue_type,omitempty"` // direct, topic or fanout
+	Binding       string                 `protobuf:"bytes,16,opt,name=binding,proto3" json:"binding,omitempty"`                      // what it takes of its queue; empty: its name
+	TakesAny      bool                   `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`   // its function has **kwargs, so a plug may fill any name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4947,6 +5000,41 @@ func (x *FlowSocket) GetInputs() []*GateInput {
 		return x.Inputs
 	}
 	return nil
+}
+
+func (x *FlowSocket) GetPlace() *Point {
+	if x != nil {
+		return x.Place
+	}
+	return nil
+}
+
+func (x *FlowSocket) GetRate() float64 {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return 0
+}
+
+func (x *FlowSocket) GetQueueType() string {
+	if x != nil {
+		return x.QueueType
+	}
+	return ""
+}
+
+func (x *FlowSocket) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *FlowSocket) GetTakesAny() bool {
+	if x != nil {
+		return x.TakesAny
+	}
+	return false
 }
 
 type SocketFigures struct {
@@ -8080,6 +8168,7 @@ type History struct {
 	Minutes       []*Minute              `protobuf:"bytes,1,rep,name=minutes,proto3" json:"minutes,omitempty"` // in which something ended, the oldest first
 	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // microseconds since 1970, UTC: from here on nothing is missing
 	Silent        []string               `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`   // names of nodes that did not answer: what they remember is missing
+	Rates         *Rates                 `protobuf:"bytes,4,opt,name=rates,proto3" json:"rates,omitempty"`     // only between nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8131,6 +8220,13 @@ func (x *History) GetSince() int64 {
 func (x *History) GetSilent() []string {
 	if x != nil {
 		return x.Silent
+	}
+	return nil
+}
+
+func (x *History) GetRates() *Rates {
+	if x != nil {
+		return x.Rates
 	}
 	return nil
 }
@@ -9061,6 +9157,949 @@ func (x *ColumnInfo) GetNarrows() bool {
 	return false
 }
 
+type Rates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sockets       map[string]float64     `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"` // by id: calls that ended in a second, over the last ten; idle sockets are left out
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rates) Reset() {
+	*x = Rates{}
+	mi := &file_messages_api_proto_msgTypes[127]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rates) ProtoMessage() {}
+
+func (x *Rates) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[127]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rates.ProtoReflect.Descriptor instead.
+func (*Rates) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
+}
+
+func (x *Rates) GetSockets() map[string]float64 {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+type SummarizeDeadRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // as in ListDeadRequest
+	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SummarizeDeadRequest) Reset() {
+	*x = SummarizeDeadRequest{}
+	mi := &file_messages_api_proto_msgTypes[128]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SummarizeDeadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SummarizeDeadRequest) ProtoMessage() {}
+
+func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[128]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
+func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
+}
+
+func (x *SummarizeDeadRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *SummarizeDeadRequest) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *SummarizeDeadRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+type DeadSummary struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*DeadGroup           `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"` // the largest first, at most 100
+	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`  // letters that were counted
+	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`    // counting stopped at 10,000 letters: older ones are missing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeadSummary) Reset() {
+	*x = DeadSummary{}
+	mi := &file_messages_api_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeadSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeadSummary) ProtoMessage() {}
+
+func (x *DeadSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
+func (*DeadSummary) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
+}
+
+func (x *DeadSummary) GetGroups() []*DeadGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *DeadSummary) GetTotal() int64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *DeadSummary) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// DeadGroup is the letters that died of one type of error at one socket.
+type DeadGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name
+	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Count         int64                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	First         int64                  `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`    // microseconds since 1970, UTC: when the oldest died
+	Last          int64                  `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`      // when the latest did
+	Message       string                 `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"` // the beginning of the latest's
+	Call          string                 `protobuf:"bytes,7,opt,name=call,proto3" json:"call,omitempty"`       // id of the latest
+	IsWorkflow    bool                   `protobuf:"varint,8,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeadGroup) Reset() {
+	*x = DeadGroup{}
+	mi := &file_messages_api_proto_msgTypes[130]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeadGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeadGroup) ProtoMessage() {}
+
+func (x *DeadGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[130]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
+func (*DeadGroup) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
+}
+
+func (x *DeadGroup) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *DeadGroup) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *DeadGroup) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *DeadGroup) GetFirst() int64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *DeadGroup) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *DeadGroup) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *DeadGroup) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *DeadGroup) GetIsWorkflow() bool {
+	if x != nil {
+		return x.IsWorkflow
+	}
+	return false
+}
+
+type ListFlowsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListFlowsRequest) Reset() {
+	*x = ListFlowsRequest{}
+	mi := &file_messages_api_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListFlowsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListFlowsRequest) ProtoMessage() {}
+
+func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
+func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
+}
+
+type ListFlowsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Flows         []*ConnectedFlow       `protobuf:"bytes,1,rep,name=flows,proto3" json:"flows,omitempty"` // at most 100; a socket without plugs is no flow
+	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListFlowsResponse) Reset() {
+	*x = ListFlowsResponse{}
+	mi := &file_messages_api_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListFlowsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListFlowsResponse) ProtoMessage() {}
+
+func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
+func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
+	if x != nil {
+		return x.Flows
+	}
+	return nil
+}
+
+func (x *ListFlowsResponse) GetTotal() int64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+type ConnectedFlow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of its first socket by name
+	Sockets       int64                  `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`
+	Waiting       int64                  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Failed        int64                  `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Stuck         bool                   `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"` // a socket has dead letters, is full, or is held back
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConnectedFlow) Reset() {
+	*x = ConnectedFlow{}
+	mi := &file_messages_api_proto_msgTypes[133]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConnectedFlow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConnectedFlow) ProtoMessage() {}
+
+func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[133]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
+func (*ConnectedFlow) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
+}
+
+func (x *ConnectedFlow) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ConnectedFlow) GetSockets() int64 {
+	if x != nil {
+		return x.Sockets
+	}
+	return 0
+}
+
+func (x *ConnectedFlow) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *ConnectedFlow) GetFailed() int64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *ConnectedFlow) GetStuck() bool {
+	if x != nil {
+		return x.Stuck
+	}
+	return false
+}
+
+type PlaceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	View          string                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`     // any text of 1 to 1,024 bytes; a socket keeps its places in the 16 views where it was moved last
+	Places        []*SocketPlace         `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"` // at most 1,000; sockets that are not named stay where they are
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceRequest) Reset() {
+	*x = PlaceRequest{}
+	mi := &file_messages_api_proto_msgTypes[134]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceRequest) ProtoMessage() {}
+
+func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[134]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
+func (*PlaceRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
+}
+
+func (x *PlaceRequest) GetView() string {
+	if x != nil {
+		return x.View
+	}
+	return ""
+}
+
+func (x *PlaceRequest) GetPlaces() []*SocketPlace {
+	if x != nil {
+		return x.Places
+	}
+	return nil
+}
+
+type ListCommitsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCommitsRequest) Reset() {
+	*x = ListCommitsRequest{}
+	mi := &file_messages_api_proto_msgTypes[135]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCommitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCommitsRequest) ProtoMessage() {}
+
+func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[135]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
+func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
+}
+
+func (x *ListCommitsRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+type ListCommitsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Commits       []*Commit              `protobuf:"bytes,1,rep,name=commits,proto3" json:"commits,omitempty"` // at most 30, the latest first, along first parents
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCommitsResponse) Reset() {
+	*x = ListCommitsResponse{}
+	mi := &file_messages_api_proto_msgTypes[136]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCommitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCommitsResponse) ProtoMessage() {}
+
+func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[136]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
+func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
+}
+
+func (x *ListCommitsResponse) GetCommits() []*Commit {
+	if x != nil {
+		return x.Commits
+	}
+	return nil
+}
+
+type Commit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hash          string                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Author        string                 `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
+	Time          int64                  `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"` // microseconds since 1970, UTC
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Commit) Reset() {
+	*x = Commit{}
+	mi := &file_messages_api_proto_msgTypes[137]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Commit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Commit) ProtoMessage() {}
+
+func (x *Commit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[137]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Commit.ProtoReflect.Descriptor instead.
+func (*Commit) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
+}
+
+func (x *Commit) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *Commit) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Commit) GetAuthor() string {
+	if x != nil {
+		return x.Author
+	}
+	return ""
+}
+
+func (x *Commit) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+type ListVersionsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
+	Function      string                 `protobuf:"bytes,2,opt,name=function,proto3" json:"function,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListVersionsRequest) Reset() {
+	*x = ListVersionsRequest{}
+	mi := &file_messages_api_proto_msgTypes[138]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListVersionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListVersionsRequest) ProtoMessage() {}
+
+func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[138]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
+func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
+}
+
+func (x *ListVersionsRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ListVersionsRequest) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+type ListVersionsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Texts         []*FunctionText        `protobuf:"bytes,1,rep,name=texts,proto3" json:"texts,omitempty"` // the latest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListVersionsResponse) Reset() {
+	*x = ListVersionsResponse{}
+	mi := &file_messages_api_proto_msgTypes[139]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListVersionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListVersionsResponse) ProtoMessage() {}
+
+func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[139]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
+func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
+}
+
+func (x *ListVersionsResponse) GetTexts() []*FunctionText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+type PreviewScheduleRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cron          string                 `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
+	Timezone      string                 `protobuf:"bytes,2,opt,name=timezone,proto3" json:"timezone,omitempty"` // empty: UTC
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewScheduleRequest) Reset() {
+	*x = PreviewScheduleRequest{}
+	mi := &file_messages_api_proto_msgTypes[140]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewScheduleRequest) ProtoMessage() {}
+
+func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[140]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
+func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
+}
+
+func (x *PreviewScheduleRequest) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *PreviewScheduleRequest) GetTimezone() string {
+	if x != nil {
+		return x.Timezone
+	}
+	return ""
+}
+
+// FunctionText is a text that was put in the place of a function.
+type FunctionText struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`  // empty: unknown
+	Time          int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"` // microseconds since 1970, UTC; 0: unknown
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FunctionText) Reset() {
+	*x = FunctionText{}
+	mi := &file_messages_api_proto_msgTypes[141]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FunctionText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FunctionText) ProtoMessage() {}
+
+func (x *FunctionText) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[141]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
+func (*FunctionText) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
+}
+
+func (x *FunctionText) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *FunctionText) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *FunctionText) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+// ViewPlaces is what the model stores of where a socket is drawn, the view where it was moved last first.
+type ViewPlaces struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Views         []*ViewPlace           `protobuf:"bytes,1,rep,name=views,proto3" json:"views,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViewPlaces) Reset() {
+	*x = ViewPlaces{}
+	mi := &file_messages_api_proto_msgTypes[142]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewPlaces) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewPlaces) ProtoMessage() {}
+
+func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[142]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
+func (*ViewPlaces) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
+}
+
+func (x *ViewPlaces) GetViews() []*ViewPlace {
+	if x != nil {
+		return x.Views
+	}
+	return nil
+}
+
+type ViewPlace struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	View          string                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
+	At            *Point                 `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViewPlace) Reset() {
+	*x = ViewPlace{}
+	mi := &file_messages_api_proto_msgTypes[143]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewPlace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewPlace) ProtoMessage() {}
+
+func (x *ViewPlace) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[143]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
+func (*ViewPlace) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
+}
+
+func (x *ViewPlace) GetView() string {
+	if x != nil {
+		return x.View
+	}
+	return ""
+}
+
+func (x *ViewPlace) GetAt() *Point {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
 var File_messages_api_proto protoreflect.FileDescriptor
 
 const file_messages_api_proto_rawDesc = "" +
@@ -9372,7 +10411,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\x85\x02\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\x97\x02\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -9387,7 +10426,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04rows\x18\t \x01(\x05R\x04rows\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\n" +
-	" \x01(\tR\tpageToken\"\xac\x01\n" +
+	" \x01(\tR\tpageToken\x12\x10\n" +
+	"\x03key\x18\x14 \x01(\tR\x03key\"\xac\x01\n" +
 	"\x11FindCallsResponse\x12'\n" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x16\n" +
@@ -9395,14 +10435,17 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05total\x18\x04 \x01(\x03R\x05total\x12\x18\n" +
 	"\areached\x18\x05 \x01(\x03R\areached\"8\n" +
 	"\rCreateRequest\x12'\n" +
-	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\xb5\x01\n" +
+	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\xeb\x01\n" +
 	"\rUpdateRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x06object\x18\x03 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12\x16\n" +
 	"\x06fields\x18\x04 \x03(\tR\x06fields\x12\x16\n" +
 	"\x06expect\x18\x05 \x01(\x04R\x06expect\x12\x14\n" +
-	"\x05grace\x18\x06 \x01(\x03R\x05grace\"\\\n" +
+	"\x05grace\x18\x06 \x01(\x03R\x05grace\x12$\n" +
+	"\vexpect_code\x18\x14 \x01(\tH\x00R\n" +
+	"expectCode\x88\x01\x01B\x0e\n" +
+	"\f_expect_code\"\\\n" +
 	"\rDeleteRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -9464,7 +10507,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05calls\x18\r \x01(\x04R\x05calls\x12\x18\n" +
 	"\askipped\x18\x0e \x01(\x04R\askipped\x12\x16\n" +
 	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x16\n" +
-	"\x06misfit\x18\x10 \x01(\tR\x06misfit\"\xe3\x01\n" +
+	"\x06misfit\x18\x10 \x01(\tR\x06misfit\"\xcc\x02\n" +
 	"\x0fTopologyRequest\x12\x16\n" +
 	"\x06around\x18\x01 \x01(\tR\x06around\x12\x14\n" +
 	"\x05depth\x18\x02 \x01(\x05R\x05depth\x12\x1c\n" +
@@ -9474,11 +10517,17 @@ const file_messages_api_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\bR\awaiting\x12\x12\n" +
 	"\x04rows\x18\a \x01(\x05R\x04rows\x12\x18\n" +
 	"\aweighed\x18\b \x01(\bR\aweighed\x12\x12\n" +
-	"\x04keep\x18\t \x03(\tR\x04keep\"\x80\x01\n" +
+	"\x04keep\x18\t \x03(\tR\x04keep\x12\x1c\n" +
+	"\tconnected\x18\n" +
+	" \x01(\bR\tconnected\x12\x14\n" +
+	"\x05rates\x18\v \x01(\bR\x05rates\x12\x12\n" +
+	"\x04view\x18\f \x01(\tR\x04view\x12\x1f\n" +
+	"\vrouting_key\x18\r \x01(\tR\n" +
+	"routingKey\"\x80\x01\n" +
 	"\x10TopologyResponse\x12-\n" +
 	"\asockets\x18\x01 \x03(\v2\x13.flow.v1.FlowSocketR\asockets\x12'\n" +
 	"\x05plugs\x18\x02 \x03(\v2\x11.flow.v1.FlowPlugR\x05plugs\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\x03R\x05total\"\xfd\x02\n" +
+	"\x05total\x18\x03 \x01(\x03R\x05total\"\x9b\x04\n" +
 	"\n" +
 	"FlowSocket\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -9494,7 +10543,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\afigures\x18\n" +
 	" \x01(\v2\x16.flow.v1.SocketFiguresR\afigures\x12,\n" +
 	"\x06oldest\x18\v \x01(\v2\x14.flow.v1.ExplanationR\x06oldest\x12*\n" +
-	"\x06inputs\x18\f \x03(\v2\x12.flow.v1.GateInputR\x06inputs\"p\n" +
+	"\x06inputs\x18\f \x03(\v2\x12.flow.v1.GateInputR\x06inputs\x12$\n" +
+	"\x05place\x18\r \x01(\v2\x0e.flow.v1.PointR\x05place\x12\x17\n" +
+	"\x04rate\x18\x0e \x01(\x01H\x00R\x04rate\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"queue_type\x18\x0f \x01(\tR\tqueueType\x12\x18\n" +
+	"\abinding\x18\x10 \x01(\tR\abinding\x12\x1b\n" +
+	"\ttakes_any\x18\x11 \x01(\bR\btakesAnyB\a\n" +
+	"\x05_rate\"p\n" +
 	"\rSocketFigures\x12\x16\n" +
 	"\x06queued\x18\x01 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\x03R\arunning\x12\x14\n" +
@@ -9733,11 +10789,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\flacks_memory\x18\x0e \x01(\bR\vlacksMemory\"A\n" +
 	"\x11GetHistoryRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\"b\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\"\x88\x01\n" +
 	"\aHistory\x12)\n" +
 	"\aminutes\x18\x01 \x03(\v2\x0f.flow.v1.MinuteR\aminutes\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06silent\x18\x03 \x03(\tR\x06silent\"\xb0\x01\n" +
+	"\x06silent\x18\x03 \x03(\tR\x06silent\x12$\n" +
+	"\x05rates\x18\x04 \x01(\v2\x0e.flow.v1.RatesR\x05rates\"\xb0\x01\n" +
 	"\x06Minute\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bfinished\x18\x02 \x01(\x03R\bfinished\x12\x16\n" +
@@ -9804,8 +10861,70 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
 	"\x05about\x18\x03 \x01(\tR\x05about\x12\x18\n" +
-	"\anarrows\x18\x04 \x01(\bR\anarrows2\xc9\n" +
+	"\anarrows\x18\x04 \x01(\bR\anarrows\"z\n" +
+	"\x05Rates\x125\n" +
+	"\asockets\x18\x01 \x03(\v2\x1b.flow.v1.Rates.SocketsEntryR\asockets\x1a:\n" +
+	"\fSocketsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"X\n" +
+	"\x14SummarizeDeadRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\"c\n" +
+	"\vDeadSummary\x12*\n" +
+	"\x06groups\x18\x01 \x03(\v2\x12.flow.v1.DeadGroupR\x06groups\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x12\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\xc6\x01\n" +
+	"\tDeadGroup\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x03R\x05count\x12\x14\n" +
+	"\x05first\x18\x04 \x01(\x03R\x05first\x12\x12\n" +
+	"\x04last\x18\x05 \x01(\x03R\x04last\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12\x12\n" +
+	"\x04call\x18\a \x01(\tR\x04call\x12\x1f\n" +
+	"\vis_workflow\x18\b \x01(\bR\n" +
+	"isWorkflow\"\x12\n" +
+	"\x10ListFlowsRequest\"W\n" +
+	"\x11ListFlowsResponse\x12,\n" +
+	"\x05flows\x18\x01 \x03(\v2\x16.flow.v1.ConnectedFlowR\x05flows\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\x03R\x05total\"\x85\x01\n" +
+	"\rConnectedFlow\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\asockets\x18\x02 \x01(\x03R\asockets\x12\x18\n" +
+	"\awaiting\x18\x03 \x01(\x03R\awaiting\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\x03R\x06failed\x12\x14\n" +
+	"\x05stuck\x18\x05 \x01(\bR\x05stuck\"P\n" +
+	"\fPlaceRequest\x12\x12\n" +
+	"\x04view\x18\x01 \x01(\tR\x04view\x12,\n" +
+	"\x06places\x18\x02 \x03(\v2\x14.flow.v1.SocketPlaceR\x06places\"2\n" +
+	"\x12ListCommitsRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"@\n" +
+	"\x13ListCommitsResponse\x12)\n" +
+	"\acommits\x18\x01 \x03(\v2\x0f.flow.v1.CommitR\acommits\"b\n" +
+	"\x06Commit\x12\x12\n" +
+	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x16\n" +
+	"\x06author\x18\x03 \x01(\tR\x06author\x12\x12\n" +
+	"\x04time\x18\x04 \x01(\x03R\x04time\"O\n" +
+	"\x13ListVersionsRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
+	"\bfunction\x18\x02 \x01(\tR\bfunction\"C\n" +
+	"\x14ListVersionsResponse\x12+\n" +
+	"\x05texts\x18\x01 \x03(\v2\x15.flow.v1.FunctionTextR\x05texts\"H\n" +
+	"\x16PreviewScheduleRequest\x12\x12\n" +
+	"\x04cron\x18\x01 \x01(\tR\x04cron\x12\x1a\n" +
+	"\btimezone\x18\x02 \x01(\tR\btimezone\"J\n" +
+	"\fFunctionText\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04time\x18\x03 \x01(\x03R\x04time\"6\n" +
 	"\n" +
+	"ViewPlaces\x12(\n" +
+	"\x05views\x18\x01 \x03(\v2\x12.flow.v1.ViewPlaceR\x05views\"?\n" +
+	"\tViewPlace\x12\x12\n" +
+	"\x04view\x18\x01 \x01(\tR\x04view\x12\x1e\n" +
+	"\x02at\x18\x02 \x01(\v2\x0e.flow.v1.PointR\x02at2\x8f\v\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
@@ -9820,7 +10939,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"CancelCall\x12\x1a.flow.v1.CancelCallRequest\x1a\x11.flow.v1.CallInfo\x12H\n" +
 	"\vCancelCalls\x12\x1b.flow.v1.CancelCallsRequest\x1a\x1c.flow.v1.CancelCallsResponse\x12?\n" +
-	"\bListDead\x12\x18.flow.v1.ListDeadRequest\x1a\x19.flow.v1.ListDeadResponse\x125\n" +
+	"\bListDead\x12\x18.flow.v1.ListDeadRequest\x1a\x19.flow.v1.ListDeadResponse\x12D\n" +
+	"\rSummarizeDead\x12\x1d.flow.v1.SummarizeDeadRequest\x1a\x14.flow.v1.DeadSummary\x125\n" +
 	"\aGetDead\x12\x17.flow.v1.GetDeadRequest\x1a\x11.flow.v1.DeadInfo\x127\n" +
 	"\bEditDead\x12\x18.flow.v1.EditDeadRequest\x1a\x11.flow.v1.DeadInfo\x12B\n" +
 	"\tPatchDead\x12\x19.flow.v1.PatchDeadRequest\x1a\x1a.flow.v1.PatchDeadResponse\x12H\n" +
@@ -9829,7 +10949,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aExplain\x12\x17.flow.v1.ExplainRequest\x1a\x14.flow.v1.Explanation\x123\n" +
 	"\x06Listen\x12\x16.flow.v1.ListenRequest\x1a\x0f.flow.v1.Notice0\x01\x123\n" +
 	"\x04Logs\x12\x14.flow.v1.LogsRequest\x1a\x15.flow.v1.LogsResponse\x125\n" +
-	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x012\xa9\x06\n" +
+	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x012\x88\t\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -9845,7 +10965,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"GetNetwork\x12\x1a.flow.v1.GetNetworkRequest\x1a\x14.flow.v1.NetworkInfo\x12B\n" +
 	"\tListSlots\x12\x19.flow.v1.ListSlotsRequest\x1a\x1a.flow.v1.ListSlotsResponse\x12:\n" +
 	"\n" +
-	"GetHistory\x12\x1a.flow.v1.GetHistoryRequest\x1a\x10.flow.v1.History2\xc6\x02\n" +
+	"GetHistory\x12\x1a.flow.v1.GetHistoryRequest\x1a\x10.flow.v1.History\x12B\n" +
+	"\tListFlows\x12\x19.flow.v1.ListFlowsRequest\x1a\x1a.flow.v1.ListFlowsResponse\x127\n" +
+	"\x05Place\x12\x15.flow.v1.PlaceRequest\x1a\x17.flow.v1.ObjectResponse\x12H\n" +
+	"\vListCommits\x12\x1b.flow.v1.ListCommitsRequest\x1a\x1c.flow.v1.ListCommitsResponse\x12K\n" +
+	"\fListVersions\x12\x1c.flow.v1.ListVersionsRequest\x1a\x1d.flow.v1.ListVersionsResponse\x12I\n" +
+	"\x0fPreviewSchedule\x12\x1f.flow.v1.PreviewScheduleRequest\x1a\x15.flow.v1.ScheduleInfo2\xc6\x02\n" +
 	"\n" +
 	"Operations\x128\n" +
 	"\x06Backup\x12\x16.flow.v1.BackupRequest\x1a\x14.flow.v1.BackupPiece0\x01\x12A\n" +
@@ -9893,158 +11018,178 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 148)
 var file_messages_api_proto_goTypes = []any{
-	(*GetWorkflowRequest)(nil),    // 0: flow.v1.GetWorkflowRequest
-	(*WorkflowInfo)(nil),          // 1: flow.v1.WorkflowInfo
-	(*PartInfo)(nil),              // 2: flow.v1.PartInfo
-	(*MembersRequest)(nil),        // 3: flow.v1.MembersRequest
-	(*MembersResponse)(nil),       // 4: flow.v1.MembersResponse
-	(*ListMember)(nil),            // 5: flow.v1.ListMember
-	(*RerunRequest)(nil),          // 6: flow.v1.RerunRequest
-	(*SteerRequest)(nil),          // 7: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),         // 8: flow.v1.AnswerRequest
-	(*Position)(nil),              // 9: flow.v1.Position
-	(*RunRequest)(nil),            // 10: flow.v1.RunRequest
-	(*SubmitResponse)(nil),        // 11: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),    // 12: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),   // 13: flow.v1.SubmitBatchResponse
-	(*PublishRequest)(nil),        // 14: flow.v1.PublishRequest
-	(*PublishResponse)(nil),       // 15: flow.v1.PublishResponse
-	(*PublishedCall)(nil),         // 16: flow.v1.PublishedCall
-	(*StreamRequest)(nil),         // 17: flow.v1.StreamRequest
-	(*StreamResponse)(nil),        // 18: flow.v1.StreamResponse
-	(*Gate)(nil),                  // 19: flow.v1.Gate
-	(*GateInput)(nil),             // 20: flow.v1.GateInput
-	(*ResultRequest)(nil),         // 21: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),        // 22: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),       // 23: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),        // 24: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),     // 25: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),    // 26: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),   // 27: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),         // 28: flow.v1.CancelledCall
-	(*CallInfo)(nil),              // 29: flow.v1.CallInfo
-	(*Progress)(nil),              // 30: flow.v1.Progress
-	(*ListDeadRequest)(nil),       // 31: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),      // 32: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),              // 33: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),        // 34: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),       // 35: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),      // 36: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),     // 37: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),           // 38: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),    // 39: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),   // 40: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),              // 41: flow.v1.Redriven
-	(*DropDeadRequest)(nil),       // 42: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),      // 43: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),      // 44: flow.v1.ListCallsRequest
-	(*Sight)(nil),                 // 45: flow.v1.Sight
-	(*ListCallsResponse)(nil),     // 46: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),      // 47: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),     // 48: flow.v1.FindCallsResponse
-	(*CreateRequest)(nil),         // 49: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),         // 50: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),         // 51: flow.v1.DeleteRequest
-	(*GetRequest)(nil),            // 52: flow.v1.GetRequest
-	(*ObjectResponse)(nil),        // 53: flow.v1.ObjectResponse
-	(*ListRequest)(nil),           // 54: flow.v1.ListRequest
-	(*ListResponse)(nil),          // 55: flow.v1.ListResponse
-	(*ControlRequest)(nil),        // 56: flow.v1.ControlRequest
-	(*InspectRequest)(nil),        // 57: flow.v1.InspectRequest
-	(*InspectResponse)(nil),       // 58: flow.v1.InspectResponse
-	(*ListSchedulesRequest)(nil),  // 59: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil), // 60: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),          // 61: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),       // 62: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),      // 63: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),            // 64: flow.v1.FlowSocket
-	(*SocketFigures)(nil),         // 65: flow.v1.SocketFigures
-	(*FlowPlug)(nil),              // 66: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),     // 67: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),           // 68: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),             // 69: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),        // 70: flow.v1.ExplainRequest
-	(*Explanation)(nil),           // 71: flow.v1.Explanation
-	(*ListenRequest)(nil),         // 72: flow.v1.ListenRequest
-	(*Notice)(nil),                // 73: flow.v1.Notice
-	(*LogsRequest)(nil),           // 74: flow.v1.LogsRequest
-	(*LogsResponse)(nil),          // 75: flow.v1.LogsResponse
-	(*AttemptLog)(nil),            // 76: flow.v1.AttemptLog
-	(*FollowRequest)(nil),         // 77: flow.v1.FollowRequest
-	(*LogPiece)(nil),              // 78: flow.v1.LogPiece
-	(*LogPlace)(nil),              // 79: flow.v1.LogPlace
-	(*BackupRequest)(nil),         // 80: flow.v1.BackupRequest
-	(*BackupPiece)(nil),           // 81: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),     // 82: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),          // 83: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),         // 84: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),  // 85: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),          // 86: flow.v1.LoginRequest
-	(*Credential)(nil),            // 87: flow.v1.Credential
-	(*WhoAmIRequest)(nil),         // 88: flow.v1.WhoAmIRequest
-	(*Identity)(nil),              // 89: flow.v1.Identity
-	(*CanRequest)(nil),            // 90: flow.v1.CanRequest
-	(*CanResponse)(nil),           // 91: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),       // 92: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),   // 93: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),  // 94: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),   // 95: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),  // 96: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),               // 97: flow.v1.Visitor
-	(*ClosingNote)(nil),           // 98: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),      // 99: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),     // 100: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),         // 101: flow.v1.RotateRequest
-	(*RotateResponse)(nil),        // 102: flow.v1.RotateResponse
-	(*InviteRequest)(nil),         // 103: flow.v1.InviteRequest
-	(*Invitation)(nil),            // 104: flow.v1.Invitation
-	(*JoinRequest)(nil),           // 105: flow.v1.JoinRequest
-	(*JoinResponse)(nil),          // 106: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),      // 107: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),     // 108: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),             // 109: flow.v1.NodeSlots
-	(*SlotInfo)(nil),              // 110: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),     // 111: flow.v1.GetHistoryRequest
-	(*History)(nil),               // 112: flow.v1.History
-	(*Minute)(nil),                // 113: flow.v1.Minute
-	(*ExportRequest)(nil),         // 114: flow.v1.ExportRequest
-	(*ExportResponse)(nil),        // 115: flow.v1.ExportResponse
-	(*Seen)(nil),                  // 116: flow.v1.Seen
-	(*ComposeRequest)(nil),        // 117: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),           // 118: flow.v1.ComposePlan
-	(*ComposeChange)(nil),         // 119: flow.v1.ComposeChange
-	(*ComposeValue)(nil),          // 120: flow.v1.ComposeValue
-	(*SelectRequest)(nil),         // 121: flow.v1.SelectRequest
-	(*SelectResponse)(nil),        // 122: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),       // 123: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),      // 124: flow.v1.DescribeResponse
-	(*TableInfo)(nil),             // 125: flow.v1.TableInfo
-	(*ColumnInfo)(nil),            // 126: flow.v1.ColumnInfo
-	nil,                           // 127: flow.v1.PartInfo.CountsEntry
-	nil,                           // 128: flow.v1.RunRequest.NamedEntry
-	nil,                           // 129: flow.v1.PatchDeadRequest.SetEntry
-	(*ErrorInfo)(nil),             // 130: flow.v1.ErrorInfo
-	(*Arrival)(nil),               // 131: flow.v1.Arrival
-	(*Failure)(nil),               // 132: flow.v1.Failure
-	(*Event)(nil),                 // 133: flow.v1.Event
-	(*Arguments)(nil),             // 134: flow.v1.Arguments
-	(*Awaited)(nil),               // 135: flow.v1.Awaited
-	(*Object)(nil),                // 136: flow.v1.Object
-	(Kind)(0),                     // 137: flow.v1.Kind
-	(*Processor)(nil),             // 138: flow.v1.Processor
-	(*Function)(nil),              // 139: flow.v1.Function
-	(*SinkProgress)(nil),          // 140: flow.v1.SinkProgress
-	(*Audited)(nil),               // 141: flow.v1.Audited
+	(*GetWorkflowRequest)(nil),     // 0: flow.v1.GetWorkflowRequest
+	(*WorkflowInfo)(nil),           // 1: flow.v1.WorkflowInfo
+	(*PartInfo)(nil),               // 2: flow.v1.PartInfo
+	(*MembersRequest)(nil),         // 3: flow.v1.MembersRequest
+	(*MembersResponse)(nil),        // 4: flow.v1.MembersResponse
+	(*ListMember)(nil),             // 5: flow.v1.ListMember
+	(*RerunRequest)(nil),           // 6: flow.v1.RerunRequest
+	(*SteerRequest)(nil),           // 7: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),          // 8: flow.v1.AnswerRequest
+	(*Position)(nil),               // 9: flow.v1.Position
+	(*RunRequest)(nil),             // 10: flow.v1.RunRequest
+	(*SubmitResponse)(nil),         // 11: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),     // 12: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),    // 13: flow.v1.SubmitBatchResponse
+	(*PublishRequest)(nil),         // 14: flow.v1.PublishRequest
+	(*PublishResponse)(nil),        // 15: flow.v1.PublishResponse
+	(*PublishedCall)(nil),          // 16: flow.v1.PublishedCall
+	(*StreamRequest)(nil),          // 17: flow.v1.StreamRequest
+	(*StreamResponse)(nil),         // 18: flow.v1.StreamResponse
+	(*Gate)(nil),                   // 19: flow.v1.Gate
+	(*GateInput)(nil),              // 20: flow.v1.GateInput
+	(*ResultRequest)(nil),          // 21: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),         // 22: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),        // 23: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),         // 24: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),      // 25: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),     // 26: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),    // 27: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),          // 28: flow.v1.CancelledCall
+	(*CallInfo)(nil),               // 29: flow.v1.CallInfo
+	(*Progress)(nil),               // 30: flow.v1.Progress
+	(*ListDeadRequest)(nil),        // 31: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),       // 32: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),               // 33: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),         // 34: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),        // 35: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),       // 36: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),      // 37: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),            // 38: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),     // 39: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),    // 40: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),               // 41: flow.v1.Redriven
+	(*DropDeadRequest)(nil),        // 42: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),       // 43: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),       // 44: flow.v1.ListCallsRequest
+	(*Sight)(nil),                  // 45: flow.v1.Sight
+	(*ListCallsResponse)(nil),      // 46: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),       // 47: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),      // 48: flow.v1.FindCallsResponse
+	(*CreateRequest)(nil),          // 49: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),          // 50: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),          // 51: flow.v1.DeleteRequest
+	(*GetRequest)(nil),             // 52: flow.v1.GetRequest
+	(*ObjectResponse)(nil),         // 53: flow.v1.ObjectResponse
+	(*ListRequest)(nil),            // 54: flow.v1.ListRequest
+	(*ListResponse)(nil),           // 55: flow.v1.ListResponse
+	(*ControlRequest)(nil),         // 56: flow.v1.ControlRequest
+	(*InspectRequest)(nil),         // 57: flow.v1.InspectRequest
+	(*InspectResponse)(nil),        // 58: flow.v1.InspectResponse
+	(*ListSchedulesRequest)(nil),   // 59: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),  // 60: flow.v1.ListSchedulesResponse
+	(*ScheduleInfo)(nil),           // 61: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),        // 62: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),       // 63: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),             // 64: flow.v1.FlowSocket
+	(*SocketFigures)(nil),          // 65: flow.v1.SocketFigures
+	(*FlowPlug)(nil),               // 66: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),      // 67: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),            // 68: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),              // 69: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),         // 70: flow.v1.ExplainRequest
+	(*Explanation)(nil),            // 71: flow.v1.Explanation
+	(*ListenRequest)(nil),          // 72: flow.v1.ListenRequest
+	(*Notice)(nil),                 // 73: flow.v1.Notice
+	(*LogsRequest)(nil),            // 74: flow.v1.LogsRequest
+	(*LogsResponse)(nil),           // 75: flow.v1.LogsResponse
+	(*AttemptLog)(nil),             // 76: flow.v1.AttemptLog
+	(*FollowRequest)(nil),          // 77: flow.v1.FollowRequest
+	(*LogPiece)(nil),               // 78: flow.v1.LogPiece
+	(*LogPlace)(nil),               // 79: flow.v1.LogPlace
+	(*BackupRequest)(nil),          // 80: flow.v1.BackupRequest
+	(*BackupPiece)(nil),            // 81: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),      // 82: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),           // 83: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),          // 84: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),   // 85: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),           // 86: flow.v1.LoginRequest
+	(*Credential)(nil),             // 87: flow.v1.Credential
+	(*WhoAmIRequest)(nil),          // 88: flow.v1.WhoAmIRequest
+	(*Identity)(nil),               // 89: flow.v1.Identity
+	(*CanRequest)(nil),             // 90: flow.v1.CanRequest
+	(*CanResponse)(nil),            // 91: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),        // 92: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),    // 93: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),   // 94: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),    // 95: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),   // 96: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                // 97: flow.v1.Visitor
+	(*ClosingNote)(nil),            // 98: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),       // 99: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),      // 100: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),          // 101: flow.v1.RotateRequest
+	(*RotateResponse)(nil),         // 102: flow.v1.RotateResponse
+	(*InviteRequest)(nil),          // 103: flow.v1.InviteRequest
+	(*Invitation)(nil),             // 104: flow.v1.Invitation
+	(*JoinRequest)(nil),            // 105: flow.v1.JoinRequest
+	(*JoinResponse)(nil),           // 106: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),       // 107: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),      // 108: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),              // 109: flow.v1.NodeSlots
+	(*SlotInfo)(nil),               // 110: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),      // 111: flow.v1.GetHistoryRequest
+	(*History)(nil),                // 112: flow.v1.History
+	(*Minute)(nil),                 // 113: flow.v1.Minute
+	(*ExportRequest)(nil),          // 114: flow.v1.ExportRequest
+	(*ExportResponse)(nil),         // 115: flow.v1.ExportResponse
+	(*Seen)(nil),                   // 116: flow.v1.Seen
+	(*ComposeRequest)(nil),         // 117: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),            // 118: flow.v1.ComposePlan
+	(*ComposeChange)(nil),          // 119: flow.v1.ComposeChange
+	(*ComposeValue)(nil),           // 120: flow.v1.ComposeValue
+	(*SelectRequest)(nil),          // 121: flow.v1.SelectRequest
+	(*SelectResponse)(nil),         // 122: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),        // 123: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),       // 124: flow.v1.DescribeResponse
+	(*TableInfo)(nil),              // 125: flow.v1.TableInfo
+	(*ColumnInfo)(nil),             // 126: flow.v1.ColumnInfo
+	(*Rates)(nil),                  // 127: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),   // 128: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),            // 129: flow.v1.DeadSummary
+	(*DeadGroup)(nil),              // 130: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),       // 131: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),      // 132: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),          // 133: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),           // 134: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),     // 135: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),    // 136: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                 // 137: flow.v1.Commit
+	(*ListVersionsRequest)(nil),    // 138: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),   // 139: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil), // 140: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),           // 141: flow.v1.FunctionText
+	(*ViewPlaces)(nil),             // 142: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),              // 143: flow.v1.ViewPlace
+	nil,                            // 144: flow.v1.PartInfo.CountsEntry
+	nil,                            // 145: flow.v1.RunRequest.NamedEntry
+	nil,                            // 146: flow.v1.PatchDeadRequest.SetEntry
+	nil,                            // 147: flow.v1.Rates.SocketsEntry
+	(*ErrorInfo)(nil),              // 148: flow.v1.ErrorInfo
+	(*Arrival)(nil),                // 149: flow.v1.Arrival
+	(*Failure)(nil),                // 150: flow.v1.Failure
+	(*Event)(nil),                  // 151: flow.v1.Event
+	(*Arguments)(nil),              // 152: flow.v1.Arguments
+	(*Awaited)(nil),                // 153: flow.v1.Awaited
+	(*Object)(nil),                 // 154: flow.v1.Object
+	(Kind)(0),                      // 155: flow.v1.Kind
+	(*Processor)(nil),              // 156: flow.v1.Processor
+	(*Function)(nil),               // 157: flow.v1.Function
+	(*Point)(nil),                  // 158: flow.v1.Point
+	(*SinkProgress)(nil),           // 159: flow.v1.SinkProgress
+	(*Audited)(nil),                // 160: flow.v1.Audited
+	(*SocketPlace)(nil),            // 161: flow.v1.SocketPlace
 }
 var file_messages_api_proto_depIdxs = []int32{
 	29,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	127, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	144, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	5,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	128, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	145, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
 	9,   // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
 	9,   // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	16,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
@@ -10052,211 +11197,233 @@ var file_messages_api_proto_depIdxs = []int32{
 	10,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	17,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	29,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	130, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	148, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	18,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	20,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	131, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	149, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	29,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	9,   // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	28,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	130, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	132, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	133, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	134, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	148, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	150, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	151, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	152, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	9,   // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	135, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	153, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
 	30,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
 	33,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	29,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	129, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	146, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	38,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	130, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	148, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	41,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	130, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	148, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	9,   // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	45,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	29,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
 	9,   // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
 	29,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	136, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	137, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	136, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	137, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	137, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	154, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	155, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	154, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	155, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	155, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	9,   // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	136, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	154, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	9,   // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	136, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	136, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	154, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	154, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	19,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	137, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	155, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	9,   // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	136, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	154, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	9,   // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	138, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	139, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	156, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	157, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	61,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
 	64,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	66,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	65,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
 	71,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	20,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	136, // 62: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	69,  // 63: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	140, // 64: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	29,  // 65: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	76,  // 66: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	79,  // 67: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	79,  // 68: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	29,  // 69: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	9,   // 70: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	97,  // 71: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	98,  // 72: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	98,  // 73: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	137, // 74: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	141, // 75: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	109, // 76: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	110, // 77: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	113, // 78: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	116, // 79: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	9,   // 80: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	137, // 81: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	116, // 82: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	119, // 83: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	9,   // 84: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	137, // 85: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	120, // 86: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	125, // 87: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	126, // 88: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	10,  // 89: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	10,  // 90: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	12,  // 91: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	14,  // 92: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	17,  // 93: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	21,  // 94: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	22,  // 95: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	24,  // 96: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	44,  // 97: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	47,  // 98: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	25,  // 99: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	26,  // 100: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	31,  // 101: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	34,  // 102: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	35,  // 103: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	36,  // 104: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	39,  // 105: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	42,  // 106: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	70,  // 107: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	72,  // 108: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	74,  // 109: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	77,  // 110: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	49,  // 111: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	50,  // 112: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	51,  // 113: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	52,  // 114: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	54,  // 115: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	52,  // 116: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	56,  // 117: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	57,  // 118: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	59,  // 119: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	62,  // 120: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	67,  // 121: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	107, // 122: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	111, // 123: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	80,  // 124: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	82,  // 125: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	83,  // 126: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	84,  // 127: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	85,  // 128: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	86,  // 129: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	88,  // 130: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	90,  // 131: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	92,  // 132: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	93,  // 133: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	103, // 134: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	105, // 135: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	99,  // 136: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	101, // 137: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	95,  // 138: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	6,   // 139: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	7,   // 140: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	7,   // 141: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	8,   // 142: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	0,   // 143: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	10,  // 144: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	3,   // 145: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	121, // 146: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	123, // 147: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	114, // 148: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	117, // 149: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	117, // 150: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	29,  // 151: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	11,  // 152: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	13,  // 153: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	15,  // 154: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	18,  // 155: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	29,  // 156: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	23,  // 157: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	29,  // 158: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	46,  // 159: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	48,  // 160: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	29,  // 161: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	27,  // 162: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	32,  // 163: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	33,  // 164: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	33,  // 165: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	37,  // 166: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	40,  // 167: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	43,  // 168: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	71,  // 169: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	73,  // 170: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	75,  // 171: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	78,  // 172: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	53,  // 173: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	53,  // 174: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	53,  // 175: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	53,  // 176: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	55,  // 177: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	53,  // 178: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	53,  // 179: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	58,  // 180: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	60,  // 181: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	63,  // 182: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	68,  // 183: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	108, // 184: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	112, // 185: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	81,  // 186: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	53,  // 187: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	53,  // 188: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	53,  // 189: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	53,  // 190: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	87,  // 191: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	89,  // 192: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	91,  // 193: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	87,  // 194: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	94,  // 195: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	104, // 196: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	106, // 197: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	100, // 198: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	102, // 199: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	96,  // 200: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	11,  // 201: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	29,  // 202: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	29,  // 203: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	29,  // 204: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	1,   // 205: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	1,   // 206: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	4,   // 207: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	122, // 208: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	124, // 209: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	115, // 210: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	118, // 211: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	118, // 212: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	151, // [151:213] is the sub-list for method output_type
-	89,  // [89:151] is the sub-list for method input_type
-	89,  // [89:89] is the sub-list for extension type_name
-	89,  // [89:89] is the sub-list for extension extendee
-	0,   // [0:89] is the sub-list for field type_name
+	158, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	154, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	69,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	159, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	29,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	76,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	79,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	79,  // 69: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	29,  // 70: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	9,   // 71: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	97,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	98,  // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	98,  // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	155, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	160, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	109, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	110, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	113, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	127, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
+	116, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	9,   // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	155, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	116, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	119, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	9,   // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	155, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	120, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	125, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	126, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	147, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	130, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	133, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	161, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	137, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	141, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	143, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	158, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	10,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	10,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	12,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	14,  // 102: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	17,  // 103: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	21,  // 104: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	22,  // 105: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	24,  // 106: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	44,  // 107: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	47,  // 108: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	25,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	26,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	31,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	128, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	34,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	35,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	36,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	39,  // 116: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	42,  // 117: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	70,  // 118: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	72,  // 119: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	74,  // 120: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	77,  // 121: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	49,  // 122: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	50,  // 123: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	51,  // 124: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	52,  // 125: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	54,  // 126: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	52,  // 127: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	56,  // 128: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	57,  // 129: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	59,  // 130: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	62,  // 131: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	67,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	107, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	111, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	131, // 135: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	134, // 136: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	135, // 137: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	138, // 138: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	140, // 139: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	80,  // 140: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	82,  // 141: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	83,  // 142: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	84,  // 143: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	85,  // 144: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	86,  // 145: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	88,  // 146: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	90,  // 147: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	92,  // 148: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	93,  // 149: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	103, // 150: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	105, // 151: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	99,  // 152: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	101, // 153: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	95,  // 154: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	6,   // 155: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	7,   // 156: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	7,   // 157: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	8,   // 158: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	0,   // 159: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	10,  // 160: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	3,   // 161: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	121, // 162: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	123, // 163: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	114, // 164: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	117, // 165: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	117, // 166: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	29,  // 167: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	11,  // 168: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	13,  // 169: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	15,  // 170: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	18,  // 171: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	29,  // 172: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	23,  // 173: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	29,  // 174: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	46,  // 175: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	48,  // 176: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	29,  // 177: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	27,  // 178: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	32,  // 179: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	129, // 180: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	33,  // 181: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	33,  // 182: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	37,  // 183: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	40,  // 184: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	43,  // 185: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	71,  // 186: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	73,  // 187: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	75,  // 188: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	78,  // 189: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	53,  // 190: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	53,  // 191: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	53,  // 192: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	53,  // 193: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	55,  // 194: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	53,  // 195: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	53,  // 196: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	58,  // 197: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	60,  // 198: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	63,  // 199: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	68,  // 200: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	108, // 201: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	112, // 202: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	132, // 203: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	53,  // 204: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	136, // 205: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	139, // 206: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	61,  // 207: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	81,  // 208: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	53,  // 209: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	53,  // 210: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	53,  // 211: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	53,  // 212: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	87,  // 213: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	89,  // 214: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	91,  // 215: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	87,  // 216: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	94,  // 217: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	104, // 218: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	106, // 219: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	100, // 220: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	102, // 221: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	96,  // 222: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	11,  // 223: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	29,  // 224: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	29,  // 225: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	29,  // 226: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	1,   // 227: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 228: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	4,   // 229: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	122, // 230: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	124, // 231: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	115, // 232: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	118, // 233: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	118, // 234: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	167, // [167:235] is the sub-list for method output_type
+	99,  // [99:167] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -10271,13 +11438,15 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[10].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[64].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   130,
+			NumMessages:   148,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

@@ -6491,6 +6491,164 @@ func (x *ApplyChanges) GetBy() *By {
 	return nil
 }
 
+// PlaceSockets stores where sockets are drawn in a view of the web UI.
+type PlaceSockets struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	View          string                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
+	Places        []*SocketPlace         `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceSockets) Reset() {
+	*x = PlaceSockets{}
+	mi := &file_messages_commands_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceSockets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceSockets) ProtoMessage() {}
+
+func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
+func (*PlaceSockets) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *PlaceSockets) GetView() string {
+	if x != nil {
+		return x.View
+	}
+	return ""
+}
+
+func (x *PlaceSockets) GetPlaces() []*SocketPlace {
+	if x != nil {
+		return x.Places
+	}
+	return nil
+}
+
+type SocketPlace struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name or id; one that is gone is skipped
+	At            *Point                 `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`         // absent: it is laid out automatically again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SocketPlace) Reset() {
+	*x = SocketPlace{}
+	mi := &file_messages_commands_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SocketPlace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SocketPlace) ProtoMessage() {}
+
+func (x *SocketPlace) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
+func (*SocketPlace) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *SocketPlace) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *SocketPlace) GetAt() *Point {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
+// Point is the upper left corner of a box, in pixels.
+type Point struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	X             int32                  `protobuf:"varint,1,opt,name=x,proto3" json:"x,omitempty"`
+	Y             int32                  `protobuf:"varint,2,opt,name=y,proto3" json:"y,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Point) Reset() {
+	*x = Point{}
+	mi := &file_messages_commands_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Point) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Point) ProtoMessage() {}
+
+func (x *Point) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Point.ProtoReflect.Descriptor instead.
+func (*Point) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *Point) GetX() int32 {
+	if x != nil {
+		return x.X
+	}
+	return 0
+}
+
+func (x *Point) GetY() int32 {
+	if x != nil {
+		return x.Y
+	}
+	return 0
+}
+
 type ModelChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Change:
@@ -6506,7 +6664,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6518,7 +6676,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6531,7 +6689,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -6610,7 +6768,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6622,7 +6780,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6635,7 +6793,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Report) GetNode() string {
@@ -6684,7 +6842,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6696,7 +6854,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6709,7 +6867,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -6794,7 +6952,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6806,7 +6964,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6819,7 +6977,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -6854,7 +7012,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6866,7 +7024,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6879,7 +7037,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -6899,7 +7057,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6911,7 +7069,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6924,7 +7082,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -6947,7 +7105,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7117,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7130,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Replica) GetNode() string {
@@ -7015,7 +7173,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7027,7 +7185,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7040,7 +7198,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -7080,7 +7238,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7092,7 +7250,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7105,7 +7263,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -7176,7 +7334,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7188,7 +7346,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7201,7 +7359,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -7322,7 +7480,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7334,7 +7492,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7347,7 +7505,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -7367,7 +7525,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7379,7 +7537,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7392,7 +7550,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -7415,7 +7573,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7427,7 +7585,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7440,7 +7598,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -7490,7 +7648,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7660,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7673,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -7557,7 +7715,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7569,7 +7727,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7582,7 +7740,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -7609,7 +7767,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7621,7 +7779,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7634,7 +7792,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Completed) GetStale() bool {
@@ -7660,7 +7818,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7672,7 +7830,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7685,7 +7843,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -7712,7 +7870,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7724,7 +7882,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7737,7 +7895,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -7816,7 +7974,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7828,7 +7986,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7841,7 +7999,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Start) GetSession() string {
@@ -7983,7 +8141,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7995,7 +8153,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8008,7 +8166,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Abort) GetSession() string {
@@ -8049,7 +8207,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8061,7 +8219,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8074,7 +8232,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -8094,7 +8252,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8106,7 +8264,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8119,7 +8277,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -8719,7 +8877,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fApplyChanges\x12.\n" +
 	"\achanges\x18\x01 \x03(\v2\x14.flow.v1.ModelChangeR\achanges\x12\x12\n" +
 	"\x04adds\x18\x02 \x01(\bR\x04adds\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\x12\x8a\xb5\x18\x0e\bx\x10\x02\x18\x01 \x00*\x04adds\"\xb0\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\x12\x8a\xb5\x18\x0e\bx\x10\x02\x18\x01 \x00*\x04adds\"_\n" +
+	"\fPlaceSockets\x12\x12\n" +
+	"\x04view\x18\x01 \x01(\tR\x04view\x12,\n" +
+	"\x06places\x18\x02 \x03(\v2\x14.flow.v1.SocketPlaceR\x06places:\r\x8a\xb5\x18\t\b\x82\x01\x10\x02\x18\x01 \x01\"E\n" +
+	"\vSocketPlace\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1e\n" +
+	"\x02at\x18\x02 \x01(\v2\x0e.flow.v1.PointR\x02at\"#\n" +
+	"\x05Point\x12\f\n" +
+	"\x01x\x18\x01 \x01(\x05R\x01x\x12\f\n" +
+	"\x01y\x18\x02 \x01(\x05R\x01y\"\xb0\x01\n" +
 	"\vModelChange\x12)\n" +
 	"\x06create\x18\x01 \x01(\v2\x0f.flow.v1.CreateH\x00R\x06create\x12)\n" +
 	"\x06update\x18\x02 \x01(\v2\x0f.flow.v1.UpdateH\x00R\x06update\x12)\n" +
@@ -8918,7 +9085,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(ArrivalState)(0),          // 1: flow.v1.ArrivalState
@@ -8994,128 +9161,133 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Update)(nil),             // 71: flow.v1.Update
 	(*Delete)(nil),             // 72: flow.v1.Delete
 	(*ApplyChanges)(nil),       // 73: flow.v1.ApplyChanges
-	(*ModelChange)(nil),        // 74: flow.v1.ModelChange
-	(*Report)(nil),             // 75: flow.v1.Report
-	(*DeploymentReport)(nil),   // 76: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 77: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 78: flow.v1.RaiseFeatureLevel
-	(*SetFeatureLevel)(nil),    // 79: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 80: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 81: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 82: flow.v1.ErrorInfo
-	(*Reply)(nil),              // 83: flow.v1.Reply
-	(*Replies)(nil),            // 84: flow.v1.Replies
-	(*ChunkPut)(nil),           // 85: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 86: flow.v1.Enqueued
-	(*Changed)(nil),            // 87: flow.v1.Changed
-	(*Deliveries)(nil),         // 88: flow.v1.Deliveries
-	(*Completed)(nil),          // 89: flow.v1.Completed
-	(*CallReply)(nil),          // 90: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 91: flow.v1.DeadLetter
-	(*Start)(nil),              // 92: flow.v1.Start
-	(*Abort)(nil),              // 93: flow.v1.Abort
-	(*Scheduled)(nil),          // 94: flow.v1.Scheduled
-	(*Ended)(nil),              // 95: flow.v1.Ended
-	(*Code)(nil),               // 96: flow.v1.Code
-	(*Object)(nil),             // 97: flow.v1.Object
-	(ArgumentKind)(0),          // 98: flow.v1.ArgumentKind
-	(Kind)(0),                  // 99: flow.v1.Kind
+	(*PlaceSockets)(nil),       // 74: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 75: flow.v1.SocketPlace
+	(*Point)(nil),              // 76: flow.v1.Point
+	(*ModelChange)(nil),        // 77: flow.v1.ModelChange
+	(*Report)(nil),             // 78: flow.v1.Report
+	(*DeploymentReport)(nil),   // 79: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 80: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 81: flow.v1.RaiseFeatureLevel
+	(*SetFeatureLevel)(nil),    // 82: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 83: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 84: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 85: flow.v1.ErrorInfo
+	(*Reply)(nil),              // 86: flow.v1.Reply
+	(*Replies)(nil),            // 87: flow.v1.Replies
+	(*ChunkPut)(nil),           // 88: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 89: flow.v1.Enqueued
+	(*Changed)(nil),            // 90: flow.v1.Changed
+	(*Deliveries)(nil),         // 91: flow.v1.Deliveries
+	(*Completed)(nil),          // 92: flow.v1.Completed
+	(*CallReply)(nil),          // 93: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 94: flow.v1.DeadLetter
+	(*Start)(nil),              // 95: flow.v1.Start
+	(*Abort)(nil),              // 96: flow.v1.Abort
+	(*Scheduled)(nil),          // 97: flow.v1.Scheduled
+	(*Ended)(nil),              // 98: flow.v1.Ended
+	(*Code)(nil),               // 99: flow.v1.Code
+	(*Object)(nil),             // 100: flow.v1.Object
+	(ArgumentKind)(0),          // 101: flow.v1.ArgumentKind
+	(Kind)(0),                  // 102: flow.v1.Kind
 }
 var file_messages_commands_proto_depIdxs = []int32{
-	7,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
-	0,  // 1: flow.v1.Call.state:type_name -> flow.v1.CallState
-	9,  // 2: flow.v1.Call.events:type_name -> flow.v1.Event
-	8,  // 3: flow.v1.Call.error:type_name -> flow.v1.Failure
-	6,  // 4: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	11, // 5: flow.v1.Call.step:type_name -> flow.v1.Step
-	13, // 6: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	29, // 7: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	12, // 8: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	1,  // 9: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	6,  // 10: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	6,  // 11: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	51, // 12: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	18, // 13: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	6,  // 14: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	21, // 15: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	23, // 16: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	6,  // 17: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	2,  // 18: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	6,  // 19: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	12, // 20: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	15, // 21: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	27, // 22: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	29, // 23: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	30, // 24: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	15, // 25: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	11, // 26: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	11, // 27: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,  // 28: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	8,  // 29: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	6,  // 30: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	3,  // 31: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	8,  // 32: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	7,  // 33: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	41, // 34: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	96, // 35: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	52, // 36: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	53, // 37: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	70, // 38: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	51, // 39: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	47, // 40: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	47, // 41: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	49, // 42: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	6,  // 43: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	56, // 44: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	60, // 45: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	63, // 46: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	63, // 47: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	97, // 48: flow.v1.Create.object:type_name -> flow.v1.Object
-	69, // 49: flow.v1.Create.functions:type_name -> flow.v1.Function
-	68, // 50: flow.v1.Create.by:type_name -> flow.v1.By
-	70, // 51: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	98, // 52: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	99, // 53: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	97, // 54: flow.v1.Update.object:type_name -> flow.v1.Object
-	69, // 55: flow.v1.Update.functions:type_name -> flow.v1.Function
-	68, // 56: flow.v1.Update.by:type_name -> flow.v1.By
-	99, // 57: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	68, // 58: flow.v1.Delete.by:type_name -> flow.v1.By
-	74, // 59: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	68, // 60: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	67, // 61: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	71, // 62: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	72, // 63: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	76, // 64: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	97, // 65: flow.v1.Report.workers:type_name -> flow.v1.Object
-	80, // 66: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	80, // 67: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	4,  // 68: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	82, // 69: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	86, // 70: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	87, // 71: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	89, // 72: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	90, // 73: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	84, // 74: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	85, // 75: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	83, // 76: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,  // 77: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	97, // 78: flow.v1.Changed.object:type_name -> flow.v1.Object
-	88, // 79: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	97, // 80: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,  // 81: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	10, // 82: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	10, // 83: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	6,  // 84: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	5,  // 85: flow.v1.Start.again:type_name -> flow.v1.Again
-	96, // 86: flow.v1.Start.code:type_name -> flow.v1.Code
-	48, // 87: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	10, // 88: flow.v1.Ended.call:type_name -> flow.v1.Call
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	7,   // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
+	0,   // 1: flow.v1.Call.state:type_name -> flow.v1.CallState
+	9,   // 2: flow.v1.Call.events:type_name -> flow.v1.Event
+	8,   // 3: flow.v1.Call.error:type_name -> flow.v1.Failure
+	6,   // 4: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	11,  // 5: flow.v1.Call.step:type_name -> flow.v1.Step
+	13,  // 6: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	29,  // 7: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	12,  // 8: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	1,   // 9: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	6,   // 10: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	6,   // 11: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	51,  // 12: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	18,  // 13: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	6,   // 14: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	21,  // 15: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	23,  // 16: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	6,   // 17: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	2,   // 18: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	6,   // 19: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	12,  // 20: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	15,  // 21: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	27,  // 22: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	29,  // 23: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	30,  // 24: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	15,  // 25: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	11,  // 26: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	11,  // 27: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 28: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	8,   // 29: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	6,   // 30: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	3,   // 31: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	8,   // 32: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	7,   // 33: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	41,  // 34: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	99,  // 35: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	52,  // 36: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	53,  // 37: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	70,  // 38: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	51,  // 39: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	47,  // 40: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	47,  // 41: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	49,  // 42: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	6,   // 43: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	56,  // 44: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	60,  // 45: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	63,  // 46: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	63,  // 47: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	100, // 48: flow.v1.Create.object:type_name -> flow.v1.Object
+	69,  // 49: flow.v1.Create.functions:type_name -> flow.v1.Function
+	68,  // 50: flow.v1.Create.by:type_name -> flow.v1.By
+	70,  // 51: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	101, // 52: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	102, // 53: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	100, // 54: flow.v1.Update.object:type_name -> flow.v1.Object
+	69,  // 55: flow.v1.Update.functions:type_name -> flow.v1.Function
+	68,  // 56: flow.v1.Update.by:type_name -> flow.v1.By
+	102, // 57: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	68,  // 58: flow.v1.Delete.by:type_name -> flow.v1.By
+	77,  // 59: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	68,  // 60: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	75,  // 61: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	76,  // 62: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	67,  // 63: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	71,  // 64: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	72,  // 65: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	79,  // 66: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	100, // 67: flow.v1.Report.workers:type_name -> flow.v1.Object
+	83,  // 68: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	83,  // 69: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	4,   // 70: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	85,  // 71: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	89,  // 72: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	90,  // 73: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	92,  // 74: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	93,  // 75: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	87,  // 76: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	88,  // 77: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	86,  // 78: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 79: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	100, // 80: flow.v1.Changed.object:type_name -> flow.v1.Object
+	91,  // 81: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	100, // 82: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 83: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	10,  // 84: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	10,  // 85: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	6,   // 86: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	5,   // 87: flow.v1.Start.again:type_name -> flow.v1.Again
+	99,  // 88: flow.v1.Start.code:type_name -> flow.v1.Code
+	48,  // 89: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	10,  // 90: flow.v1.Ended.call:type_name -> flow.v1.Call
+	91,  // [91:91] is the sub-list for method output_type
+	91,  // [91:91] is the sub-list for method input_type
+	91,  // [91:91] is the sub-list for extension type_name
+	91,  // [91:91] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -9128,12 +9300,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[6].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[23].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[40].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[68].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[71].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[77].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[80].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -9147,7 +9319,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   90,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -50,6 +50,7 @@ const (
 	CommandPlaceGroup         CommandType = 108
 	CommandRaiseFeatureLevel  CommandType = 109
 	CommandApplyChanges       CommandType = 120
+	CommandPlaceSockets       CommandType = 130
 	CommandDeliver            CommandType = 200
 	CommandDelivered          CommandType = 201
 )
@@ -99,6 +100,7 @@ var commands = [...]description{
 	CommandPlaceGroup:         {make: func() proto.Message { return new(PlaceGroup) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandRaiseFeatureLevel:  {make: func() proto.Message { return new(RaiseFeatureLevel) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandApplyChanges:       {make: func() proto.Message { return new(ApplyChanges) }, group: CommandGroup_META, brings: true, repeatable: false, bringsIf: func(m proto.Message) bool { return m.(*ApplyChanges).Adds }},
+	CommandPlaceSockets:       {make: func() proto.Message { return new(PlaceSockets) }, group: CommandGroup_META, brings: true, repeatable: true},
 	CommandDeliver:            {make: func() proto.Message { return new(Deliver) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 	CommandDelivered:          {make: func() proto.Message { return new(Delivered) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 }
@@ -194,6 +196,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRaiseFeatureLevel, true
 	case *ApplyChanges:
 		return CommandApplyChanges, true
+	case *PlaceSockets:
+		return CommandPlaceSockets, true
 	case *Deliver:
 		return CommandDeliver, true
 	case *Delivered:

@@ -39,6 +39,7 @@ package messages
 //	   accounts: processors have privileges and secret files, the network lists repositories, and tokens in use last
 //	   origins: steps name the call whose result came in; failures keep an exception's arguments, and where a step ran
 //	   large trees: parts that fit no command go ahead of it as a large value
+//	   views: the model keeps where sockets are drawn, and earlier texts of functions
 const FeatureLevel = 6
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -143,3 +144,6 @@ const LevelStepOrigins = 6
 
 // LevelLargeTrees is the level from which on the parts of a workflow may come as a large value.
 const LevelLargeTrees = 6
+
+// LevelViews is the level from which on the model keeps where sockets are drawn, and earlier texts of functions.
+const LevelViews = 6

@@ -3311,6 +3311,7 @@ type HistoryQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // id; empty: all
 	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	Rates         bool                   `protobuf:"varint,3,opt,name=rates,proto3" json:"rates,omitempty"` // the rates of all sockets, in place of minutes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3357,6 +3358,13 @@ func (x *HistoryQuery) GetSince() int64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *HistoryQuery) GetRates() bool {
+	if x != nil {
+		return x.Rates
+	}
+	return false
 }
 
 // PrintedQuery asks a node's agent what an attempt that runs there has printed
@@ -3725,10 +3733,11 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04next\x18\x06 \x01(\x03R\x04next\"\"\n" +
 	"\n" +
 	"SlotsQuery\x12\x14\n" +
-	"\x05grace\x18\x01 \x01(\x03R\x05grace\"<\n" +
+	"\x05grace\x18\x01 \x01(\x03R\x05grace\"R\n" +
 	"\fHistoryQuery\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\"K\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05rates\x18\x03 \x01(\bR\x05rates\"K\n" +
 	"\fPrintedQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12'\n" +
 	"\x05after\x18\x02 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xbf\x01\n" +

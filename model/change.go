@@ -78,6 +78,10 @@ func (c *change) remove(o *messages.Object) {
 	c.Delete(configuredKey(o.Kind, o.Id))
 	if o.Kind == messages.Kind_KIND_PROCESSOR {
 		c.dropHistory(o.Id)
+		c.dropTexts(o.Id)
+	}
+	if o.Kind == messages.Kind_KIND_SOCKET {
+		c.Delete(path(drawnAt, o.Id))
 	}
 }
 

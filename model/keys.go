@@ -24,6 +24,8 @@ import (
 //	m/l/ index(8) place(4)         a record of who made a change
 //	m/k                            how many records there are: a number(8)
 //	m/x/ id                        a node that was removed: the index(8) of the entry that did so
+//	m/v/ id                        where a socket is drawn, view by view
+//	m/w/ id / index(8) function    a text that was put in the place of a processor's function
 const (
 	objects       = "m/o/"
 	names         = "m/n/"
@@ -40,6 +42,8 @@ const (
 	accessChanged = "m/a"
 	audits        = "m/l/"
 	auditCount    = "m/k"
+	drawnAt       = "m/v/"
+	texts         = "m/w/"
 	pathSeparator = "/"
 )
 

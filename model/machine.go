@@ -114,6 +114,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.audited(m.By, m, c.delete(m)) }, true
 	case *messages.ApplyChanges:
 		return func() *messages.Error { return c.applyTogether(m) }, true
+	case *messages.PlaceSockets:
+		return func() *messages.Error { return c.placeSockets(m) }, true
 	case *messages.Report:
 		return func() *messages.Error { return c.report(m) }, true
 	case *messages.PlaceGroup:

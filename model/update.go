@@ -42,6 +42,7 @@ func (c *change) update(m *messages.Update) *messages.Error {
 	switch fresh.Kind {
 	case messages.Kind_KIND_PROCESSOR:
 		c.setApart(o, fresh, m.By)
+		c.keepTexts(o, fresh, m.By)
 		c.updateProcessor(o, fresh, m)
 	case messages.Kind_KIND_NODE, messages.Kind_KIND_SCHEDULER:
 		c.save(fresh)

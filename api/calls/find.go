@@ -27,6 +27,10 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
+	if m.Key != "" {
+		response, err := s.findByKey(bounded, m.Key)
+		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
+	}
 	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: m.States, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})
 	if err != nil {
 		return nil, err

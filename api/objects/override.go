@@ -45,6 +45,9 @@ func (o *Service) changeOverride(ctx context.Context, op string, m *messages.Upd
 	if processor.GetProcessor().GetBuiltinEcho() {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "its processor runs no code")
 	}
+	if m.ExpectCode != nil && *m.ExpectCode != model.TextInPlace(processor, function) {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "somebody has changed its text since you read it").WithHint("read it again")
+	}
 	overrides, err := overridden(op, subject, processor.GetProcessor().GetOverrides(), function, task)
 	if err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/api/rpc"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/topic"
 	"github.com/elasticcode/flow/model"
 )
 
@@ -61,7 +62,7 @@ func (o *Service) Topology(ctx context.Context, request *connect.Request[message
 			if !ok {
 				return backend.NotFound(view, op, messages.Kind_KIND_SOCKET, m.Around)
 			}
-			near = around(view, middle.Id, int(m.Depth))
+			near = around(view, middle.Id, depthOf(m))
 			if known {
 				waiting = slices.DeleteFunc(waiting, func(id string) bool { return !near[id] })
 			} else {
@@ -79,6 +80,10 @@ func (o *Service) Topology(ctx context.Context, request *connect.Request[message
 			chosen = chosen[:min(len(chosen), maxFlowSeen)]
 		} else {
 			chosen, total = model.ListSeen(view, messages.Kind_KIND_SOCKET, filter.Filter, o.guard.Seen(ctx, view), "", maxFlowSeen)
+		}
+		if m.RoutingKey != "" {
+			chosen = taking(view, chosen, m.Queue, m.RoutingKey)
+			total = len(chosen)
 		}
 		keep := m.Keep
 		if middle != nil {
@@ -103,10 +108,14 @@ func (o *Service) Topology(ctx context.Context, request *connect.Request[message
 		slices.SortStableFunc(response.Sockets, longestFirst)
 		response.Sockets = response.Sockets[:min(len(response.Sockets), rows)]
 	}
+	if m.Rates {
+		o.addRates(bounded, response.Sockets)
+	}
 	err = o.reads.View(bounded, func(view kv.View, _ uint64) error {
 		seen := o.guard.Seen(ctx, view)
 		for _, s := range response.Sockets {
 			describeSocket(view, seen, s)
+			s.Place = model.PlaceOf(view, s.Id, m.View)
 		}
 		response.Plugs = plugsBetween(view, response.Sockets)
 		return nil
@@ -130,11 +139,27 @@ func distance(middle, o *messages.Object) int {
 	return 1
 }
 
+func depthOf(m *messages.TopologyRequest) int {
+	if m.Connected {
+		return maxFlowSeen
+	}
+	return cmp.Or(int(m.Depth), flowDepth)
+}
+
+// taking gives those of some sockets that get what is published to a queue with a routing key.
+func taking(view kv.View, sockets []*messages.Object, name, key string) []*messages.Object {
+	queue, ok := model.Get(view, messages.Kind_KIND_QUEUE, name)
+	if !ok {
+		return nil
+	}
+	takers, _ := topic.Select(&messages.ConfigureQueue{Qtype: queue.GetQueue().GetQtype()}, model.Bindings(view, queue), key) // refused: none takes it
+	return slices.DeleteFunc(sockets, func(s *messages.Object) bool {
+		return !slices.ContainsFunc(takers, func(b *messages.Binding) bool { return b.Socket == s.Id })
+	})
+}
+
 // around gives the ids of sockets that are at most depth plugs away from one.
 func around(view kv.View, middle string, depth int) map[string]bool {
-	if depth == 0 {
-		depth = flowDepth
-	}
 	near, edge := map[string]bool{middle: true}, []string{middle}
 	for ; depth > 0 && len(near) < maxFlowSeen; depth-- {
 		var next []string
@@ -176,8 +201,10 @@ func describeSocket(view kv.View, seen func(*messages.Object) bool, s *messages.
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, spec.GetProcessor())
 	queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, spec.GetQueue())
 	s.Processor, s.Status, s.Queue, s.MaxLength, s.Function = processor.GetName(), processor.GetStatus(), queue.GetName(), queue.GetQueue().GetMaxLength(), spec.GetFunction()
+	s.QueueType, s.Binding = queue.GetQueue().GetQtype(), spec.GetBinding()
 	for _, argument := range model.TaskArguments(view, spec.GetTask()) {
 		s.Arguments = append(s.Arguments, argument.Name)
+		s.TakesAny = s.TakesAny || argument.GetArgument().GetKind() == messages.ArgumentKind_VAR_KEYWORD
 	}
 	if spec.GetScheduled() && !spec.GetSchedulePaused() {
 		if s.Schedule = spec.GetCron(); s.Schedule == "" {

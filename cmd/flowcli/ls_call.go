@@ -40,12 +40,15 @@ flowcli -o json ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	argv.Short(cmd.Flags(), "graph", "g")
 	flow := cmd.Flags().Bool("flow", false, "draw the sockets of its workflow, or of its run, and list their calls")
 	argv.Short(cmd.Flags(), "flow", "f")
+	web := cmd.Flags().Bool("web", false, "print the address of its page in the web UI")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		id, err := c.callNamed(cmd, args)
 		if err != nil {
 			return err
 		}
 		switch {
+		case *web:
+			return c.linkCall(cmd.Context(), id)
 		case *flow:
 			return c.showFlow(cmd.Context(), id)
 		case *graph:

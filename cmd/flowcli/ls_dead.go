@@ -26,7 +26,11 @@ func newLsDead(c *cli) *cobra.Command {
 	page := cmd.Flags().Int("page", 1, "page to show")
 	argv.Short(cmd.Flags(), "rows", "r")
 	argv.Short(cmd.Flags(), "page", "p")
+	summary := cmd.Flags().Bool("summary", false, "count them by socket and type of error")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *summary {
+			return c.summarizeDead(cmd.Context(), f)
+		}
 		if *page < 1 || *rows < 1 || *rows > messages.MaxDead {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "pages count from 1, and a page has 1 to %d rows", messages.MaxDead)
 		}

@@ -46,6 +46,7 @@ flowcli task code proc1.do_this --remove`,
 	timeout := &durationValue{bare: second}
 	cmd.Flags().Var(timeout, "timeout", "how long to wait until it runs; a bare number is seconds (default as long as it takes)")
 	noWait := cmd.Flags().Bool("no-wait", false, "do not wait until it runs")
+	versions := cmd.Flags().Bool("versions", false, "print the last 16 texts that were put in its place")
 	argv.Short(cmd.Flags(), "file", "f")
 	argv.Short(cmd.Flags(), "data", "d")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -61,6 +62,10 @@ flowcli task code proc1.do_this --remove`,
 		}
 		code := cmp.Or(*text, file.text)
 		switch {
+		case *versions && given > 0:
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--versions only prints: it goes with none of --file, --data and --remove")
+		case *versions:
+			return c.showVersions(cmd.Context(), name)
 		case given == 0 && !*mixin:
 			return c.showCode(cmd, name)
 		case given != 1 || code == "" && !*remove:

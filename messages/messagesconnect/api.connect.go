@@ -73,6 +73,8 @@ const (
 	TasksCancelCallsProcedure = "/flow.v1.Tasks/CancelCalls"
 	// TasksListDeadProcedure is the fully-qualified name of the Tasks's ListDead RPC.
 	TasksListDeadProcedure = "/flow.v1.Tasks/ListDead"
+	// TasksSummarizeDeadProcedure is the fully-qualified name of the Tasks's SummarizeDead RPC.
+	TasksSummarizeDeadProcedure = "/flow.v1.Tasks/SummarizeDead"
 	// TasksGetDeadProcedure is the fully-qualified name of the Tasks's GetDead RPC.
 	TasksGetDeadProcedure = "/flow.v1.Tasks/GetDead"
 	// TasksEditDeadProcedure is the fully-qualified name of the Tasks's EditDead RPC.
@@ -117,6 +119,16 @@ const (
 	ObjectsListSlotsProcedure = "/flow.v1.Objects/ListSlots"
 	// ObjectsGetHistoryProcedure is the fully-qualified name of the Objects's GetHistory RPC.
 	ObjectsGetHistoryProcedure = "/flow.v1.Objects/GetHistory"
+	// ObjectsListFlowsProcedure is the fully-qualified name of the Objects's ListFlows RPC.
+	ObjectsListFlowsProcedure = "/flow.v1.Objects/ListFlows"
+	// ObjectsPlaceProcedure is the fully-qualified name of the Objects's Place RPC.
+	ObjectsPlaceProcedure = "/flow.v1.Objects/Place"
+	// ObjectsListCommitsProcedure is the fully-qualified name of the Objects's ListCommits RPC.
+	ObjectsListCommitsProcedure = "/flow.v1.Objects/ListCommits"
+	// ObjectsListVersionsProcedure is the fully-qualified name of the Objects's ListVersions RPC.
+	ObjectsListVersionsProcedure = "/flow.v1.Objects/ListVersions"
+	// ObjectsPreviewScheduleProcedure is the fully-qualified name of the Objects's PreviewSchedule RPC.
+	ObjectsPreviewScheduleProcedure = "/flow.v1.Objects/PreviewSchedule"
 	// OperationsBackupProcedure is the fully-qualified name of the Operations's Backup RPC.
 	OperationsBackupProcedure = "/flow.v1.Operations/Backup"
 	// OperationsBackupKeptProcedure is the fully-qualified name of the Operations's BackupKept RPC.
@@ -207,6 +219,8 @@ type TasksClient interface {
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
 	// ListDead gives dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
+	// SummarizeDead counts dead letters by socket and reason.
+	SummarizeDead(context.Context, *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error)
 	// GetDead gives a dead letter with the arguments that it is sent again with.
 	GetDead(context.Context, *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error)
 	// EditDead changes the arguments that a dead letter is sent again with.
@@ -317,6 +331,12 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			connect.WithSchema(tasksMethods.ByName("ListDead")),
 			connect.WithClientOptions(opts...),
 		),
+		summarizeDead: connect.NewClient[messages.SummarizeDeadRequest, messages.DeadSummary](
+			httpClient,
+			baseURL+TasksSummarizeDeadProcedure,
+			connect.WithSchema(tasksMethods.ByName("SummarizeDead")),
+			connect.WithClientOptions(opts...),
+		),
 		getDead: connect.NewClient[messages.GetDeadRequest, messages.DeadInfo](
 			httpClient,
 			baseURL+TasksGetDeadProcedure,
@@ -376,28 +396,29 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 
 // tasksClient implements TasksClient.
 type tasksClient struct {
-	run         *connect.Client[messages.RunRequest, messages.CallInfo]
-	submit      *connect.Client[messages.RunRequest, messages.SubmitResponse]
-	submitBatch *connect.Client[messages.SubmitBatchRequest, messages.SubmitBatchResponse]
-	publish     *connect.Client[messages.PublishRequest, messages.PublishResponse]
-	stream      *connect.Client[messages.StreamRequest, messages.StreamResponse]
-	result      *connect.Client[messages.ResultRequest, messages.CallInfo]
-	results     *connect.Client[messages.ResultsRequest, messages.ResultsResponse]
-	getCall     *connect.Client[messages.GetCallRequest, messages.CallInfo]
-	listCalls   *connect.Client[messages.ListCallsRequest, messages.ListCallsResponse]
-	findCalls   *connect.Client[messages.FindCallsRequest, messages.FindCallsResponse]
-	cancelCall  *connect.Client[messages.CancelCallRequest, messages.CallInfo]
-	cancelCalls *connect.Client[messages.CancelCallsRequest, messages.CancelCallsResponse]
-	listDead    *connect.Client[messages.ListDeadRequest, messages.ListDeadResponse]
-	getDead     *connect.Client[messages.GetDeadRequest, messages.DeadInfo]
-	editDead    *connect.Client[messages.EditDeadRequest, messages.DeadInfo]
-	patchDead   *connect.Client[messages.PatchDeadRequest, messages.PatchDeadResponse]
-	redriveDead *connect.Client[messages.RedriveDeadRequest, messages.RedriveDeadResponse]
-	dropDead    *connect.Client[messages.DropDeadRequest, messages.DropDeadResponse]
-	explain     *connect.Client[messages.ExplainRequest, messages.Explanation]
-	listen      *connect.Client[messages.ListenRequest, messages.Notice]
-	logs        *connect.Client[messages.LogsRequest, messages.LogsResponse]
-	follow      *connect.Client[messages.FollowRequest, messages.LogPiece]
+	run           *connect.Client[messages.RunRequest, messages.CallInfo]
+	submit        *connect.Client[messages.RunRequest, messages.SubmitResponse]
+	submitBatch   *connect.Client[messages.SubmitBatchRequest, messages.SubmitBatchResponse]
+	publish       *connect.Client[messages.PublishRequest, messages.PublishResponse]
+	stream        *connect.Client[messages.StreamRequest, messages.StreamResponse]
+	result        *connect.Client[messages.ResultRequest, messages.CallInfo]
+	results       *connect.Client[messages.ResultsRequest, messages.ResultsResponse]
+	getCall       *connect.Client[messages.GetCallRequest, messages.CallInfo]
+	listCalls     *connect.Client[messages.ListCallsRequest, messages.ListCallsResponse]
+	findCalls     *connect.Client[messages.FindCallsRequest, messages.FindCallsResponse]
+	cancelCall    *connect.Client[messages.CancelCallRequest, messages.CallInfo]
+	cancelCalls   *connect.Client[messages.CancelCallsRequest, messages.CancelCallsResponse]
+	listDead      *connect.Client[messages.ListDeadRequest, messages.ListDeadResponse]
+	summarizeDead *connect.Client[messages.SummarizeDeadRequest, messages.DeadSummary]
+	getDead       *connect.Client[messages.GetDeadRequest, messages.DeadInfo]
+	editDead      *connect.Client[messages.EditDeadRequest, messages.DeadInfo]
+	patchDead     *connect.Client[messages.PatchDeadRequest, messages.PatchDeadResponse]
+	redriveDead   *connect.Client[messages.RedriveDeadRequest, messages.RedriveDeadResponse]
+	dropDead      *connect.Client[messages.DropDeadRequest, messages.DropDeadResponse]
+	explain       *connect.Client[messages.ExplainRequest, messages.Explanation]
+	listen        *connect.Client[messages.ListenRequest, messages.Notice]
+	logs          *connect.Client[messages.LogsRequest, messages.LogsResponse]
+	follow        *connect.Client[messages.FollowRequest, messages.LogPiece]
 }
 
 // Run calls flow.v1.Tasks.Run.
@@ -463,6 +484,11 @@ func (c *tasksClient) CancelCalls(ctx context.Context, req *connect.Request[mess
 // ListDead calls flow.v1.Tasks.ListDead.
 func (c *tasksClient) ListDead(ctx context.Context, req *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error) {
 	return c.listDead.CallUnary(ctx, req)
+}
+
+// SummarizeDead calls flow.v1.Tasks.SummarizeDead.
+func (c *tasksClient) SummarizeDead(ctx context.Context, req *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error) {
+	return c.summarizeDead.CallUnary(ctx, req)
 }
 
 // GetDead calls flow.v1.Tasks.GetDead.
@@ -543,6 +569,8 @@ type TasksHandler interface {
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
 	// ListDead gives dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
+	// SummarizeDead counts dead letters by socket and reason.
+	SummarizeDead(context.Context, *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error)
 	// GetDead gives a dead letter with the arguments that it is sent again with.
 	GetDead(context.Context, *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error)
 	// EditDead changes the arguments that a dead letter is sent again with.
@@ -649,6 +677,12 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		connect.WithSchema(tasksMethods.ByName("ListDead")),
 		connect.WithHandlerOptions(opts...),
 	)
+	tasksSummarizeDeadHandler := connect.NewUnaryHandler(
+		TasksSummarizeDeadProcedure,
+		svc.SummarizeDead,
+		connect.WithSchema(tasksMethods.ByName("SummarizeDead")),
+		connect.WithHandlerOptions(opts...),
+	)
 	tasksGetDeadHandler := connect.NewUnaryHandler(
 		TasksGetDeadProcedure,
 		svc.GetDead,
@@ -731,6 +765,8 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksCancelCallsHandler.ServeHTTP(w, r)
 		case TasksListDeadProcedure:
 			tasksListDeadHandler.ServeHTTP(w, r)
+		case TasksSummarizeDeadProcedure:
+			tasksSummarizeDeadHandler.ServeHTTP(w, r)
 		case TasksGetDeadProcedure:
 			tasksGetDeadHandler.ServeHTTP(w, r)
 		case TasksEditDeadProcedure:
@@ -810,6 +846,10 @@ func (UnimplementedTasksHandler) ListDead(context.Context, *connect.Request[mess
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.ListDead is not implemented"))
 }
 
+func (UnimplementedTasksHandler) SummarizeDead(context.Context, *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.SummarizeDead is not implemented"))
+}
+
 func (UnimplementedTasksHandler) GetDead(context.Context, *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.GetDead is not implemented"))
 }
@@ -875,6 +915,16 @@ type ObjectsClient interface {
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
 	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
+	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
+	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
+	// Place stores where sockets are drawn in a view. It changes no object and no version.
+	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
+	// ListCommits gives the latest commits of a processor's branch.
+	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
+	// ListVersions gives the last 16 texts that were put in the place of a function.
+	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
+	// PreviewSchedule gives the next five ticks of a cron line, without scheduling anything.
+	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
 
 // NewObjectsClient constructs a client for the flow.v1.Objects service. By default, it uses the
@@ -966,24 +1016,59 @@ func NewObjectsClient(httpClient connect.HTTPClient, baseURL string, opts ...con
 			connect.WithSchema(objectsMethods.ByName("GetHistory")),
 			connect.WithClientOptions(opts...),
 		),
+		listFlows: connect.NewClient[messages.ListFlowsRequest, messages.ListFlowsResponse](
+			httpClient,
+			baseURL+ObjectsListFlowsProcedure,
+			connect.WithSchema(objectsMethods.ByName("ListFlows")),
+			connect.WithClientOptions(opts...),
+		),
+		place: connect.NewClient[messages.PlaceRequest, messages.ObjectResponse](
+			httpClient,
+			baseURL+ObjectsPlaceProcedure,
+			connect.WithSchema(objectsMethods.ByName("Place")),
+			connect.WithClientOptions(opts...),
+		),
+		listCommits: connect.NewClient[messages.ListCommitsRequest, messages.ListCommitsResponse](
+			httpClient,
+			baseURL+ObjectsListCommitsProcedure,
+			connect.WithSchema(objectsMethods.ByName("ListCommits")),
+			connect.WithClientOptions(opts...),
+		),
+		listVersions: connect.NewClient[messages.ListVersionsRequest, messages.ListVersionsResponse](
+			httpClient,
+			baseURL+ObjectsListVersionsProcedure,
+			connect.WithSchema(objectsMethods.ByName("ListVersions")),
+			connect.WithClientOptions(opts...),
+		),
+		previewSchedule: connect.NewClient[messages.PreviewScheduleRequest, messages.ScheduleInfo](
+			httpClient,
+			baseURL+ObjectsPreviewScheduleProcedure,
+			connect.WithSchema(objectsMethods.ByName("PreviewSchedule")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // objectsClient implements ObjectsClient.
 type objectsClient struct {
-	create        *connect.Client[messages.CreateRequest, messages.ObjectResponse]
-	update        *connect.Client[messages.UpdateRequest, messages.ObjectResponse]
-	delete        *connect.Client[messages.DeleteRequest, messages.ObjectResponse]
-	get           *connect.Client[messages.GetRequest, messages.ObjectResponse]
-	list          *connect.Client[messages.ListRequest, messages.ListResponse]
-	watch         *connect.Client[messages.GetRequest, messages.ObjectResponse]
-	control       *connect.Client[messages.ControlRequest, messages.ObjectResponse]
-	inspect       *connect.Client[messages.InspectRequest, messages.InspectResponse]
-	listSchedules *connect.Client[messages.ListSchedulesRequest, messages.ListSchedulesResponse]
-	topology      *connect.Client[messages.TopologyRequest, messages.TopologyResponse]
-	getNetwork    *connect.Client[messages.GetNetworkRequest, messages.NetworkInfo]
-	listSlots     *connect.Client[messages.ListSlotsRequest, messages.ListSlotsResponse]
-	getHistory    *connect.Client[messages.GetHistoryRequest, messages.History]
+	create          *connect.Client[messages.CreateRequest, messages.ObjectResponse]
+	update          *connect.Client[messages.UpdateRequest, messages.ObjectResponse]
+	delete          *connect.Client[messages.DeleteRequest, messages.ObjectResponse]
+	get             *connect.Client[messages.GetRequest, messages.ObjectResponse]
+	list            *connect.Client[messages.ListRequest, messages.ListResponse]
+	watch           *connect.Client[messages.GetRequest, messages.ObjectResponse]
+	control         *connect.Client[messages.ControlRequest, messages.ObjectResponse]
+	inspect         *connect.Client[messages.InspectRequest, messages.InspectResponse]
+	listSchedules   *connect.Client[messages.ListSchedulesRequest, messages.ListSchedulesResponse]
+	topology        *connect.Client[messages.TopologyRequest, messages.TopologyResponse]
+	getNetwork      *connect.Client[messages.GetNetworkRequest, messages.NetworkInfo]
+	listSlots       *connect.Client[messages.ListSlotsRequest, messages.ListSlotsResponse]
+	getHistory      *connect.Client[messages.GetHistoryRequest, messages.History]
+	listFlows       *connect.Client[messages.ListFlowsRequest, messages.ListFlowsResponse]
+	place           *connect.Client[messages.PlaceRequest, messages.ObjectResponse]
+	listCommits     *connect.Client[messages.ListCommitsRequest, messages.ListCommitsResponse]
+	listVersions    *connect.Client[messages.ListVersionsRequest, messages.ListVersionsResponse]
+	previewSchedule *connect.Client[messages.PreviewScheduleRequest, messages.ScheduleInfo]
 }
 
 // Create calls flow.v1.Objects.Create.
@@ -1051,6 +1136,31 @@ func (c *objectsClient) GetHistory(ctx context.Context, req *connect.Request[mes
 	return c.getHistory.CallUnary(ctx, req)
 }
 
+// ListFlows calls flow.v1.Objects.ListFlows.
+func (c *objectsClient) ListFlows(ctx context.Context, req *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error) {
+	return c.listFlows.CallUnary(ctx, req)
+}
+
+// Place calls flow.v1.Objects.Place.
+func (c *objectsClient) Place(ctx context.Context, req *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return c.place.CallUnary(ctx, req)
+}
+
+// ListCommits calls flow.v1.Objects.ListCommits.
+func (c *objectsClient) ListCommits(ctx context.Context, req *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error) {
+	return c.listCommits.CallUnary(ctx, req)
+}
+
+// ListVersions calls flow.v1.Objects.ListVersions.
+func (c *objectsClient) ListVersions(ctx context.Context, req *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error) {
+	return c.listVersions.CallUnary(ctx, req)
+}
+
+// PreviewSchedule calls flow.v1.Objects.PreviewSchedule.
+func (c *objectsClient) PreviewSchedule(ctx context.Context, req *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return c.previewSchedule.CallUnary(ctx, req)
+}
+
 // ObjectsHandler is an implementation of the flow.v1.Objects service.
 type ObjectsHandler interface {
 	// Create adds an object: a processor, a socket, a plug and so on.
@@ -1080,6 +1190,16 @@ type ObjectsHandler interface {
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
 	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
+	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
+	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
+	// Place stores where sockets are drawn in a view. It changes no object and no version.
+	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
+	// ListCommits gives the latest commits of a processor's branch.
+	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
+	// ListVersions gives the last 16 texts that were put in the place of a function.
+	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
+	// PreviewSchedule gives the next five ticks of a cron line, without scheduling anything.
+	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
 
 // NewObjectsHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -1167,6 +1287,36 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 		connect.WithSchema(objectsMethods.ByName("GetHistory")),
 		connect.WithHandlerOptions(opts...),
 	)
+	objectsListFlowsHandler := connect.NewUnaryHandler(
+		ObjectsListFlowsProcedure,
+		svc.ListFlows,
+		connect.WithSchema(objectsMethods.ByName("ListFlows")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsPlaceHandler := connect.NewUnaryHandler(
+		ObjectsPlaceProcedure,
+		svc.Place,
+		connect.WithSchema(objectsMethods.ByName("Place")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsListCommitsHandler := connect.NewUnaryHandler(
+		ObjectsListCommitsProcedure,
+		svc.ListCommits,
+		connect.WithSchema(objectsMethods.ByName("ListCommits")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsListVersionsHandler := connect.NewUnaryHandler(
+		ObjectsListVersionsProcedure,
+		svc.ListVersions,
+		connect.WithSchema(objectsMethods.ByName("ListVersions")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsPreviewScheduleHandler := connect.NewUnaryHandler(
+		ObjectsPreviewScheduleProcedure,
+		svc.PreviewSchedule,
+		connect.WithSchema(objectsMethods.ByName("PreviewSchedule")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Objects/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case ObjectsCreateProcedure:
@@ -1195,6 +1345,16 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 			objectsListSlotsHandler.ServeHTTP(w, r)
 		case ObjectsGetHistoryProcedure:
 			objectsGetHistoryHandler.ServeHTTP(w, r)
+		case ObjectsListFlowsProcedure:
+			objectsListFlowsHandler.ServeHTTP(w, r)
+		case ObjectsPlaceProcedure:
+			objectsPlaceHandler.ServeHTTP(w, r)
+		case ObjectsListCommitsProcedure:
+			objectsListCommitsHandler.ServeHTTP(w, r)
+		case ObjectsListVersionsProcedure:
+			objectsListVersionsHandler.ServeHTTP(w, r)
+		case ObjectsPreviewScheduleProcedure:
+			objectsPreviewScheduleHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1254,6 +1414,26 @@ func (UnimplementedObjectsHandler) ListSlots(context.Context, *connect.Request[m
 
 func (UnimplementedObjectsHandler) GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.GetHistory is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.ListFlows is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.Place is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.ListCommits is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.ListVersions is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.PreviewSchedule is not implemented"))
 }
 
 // OperationsClient is a client for the flow.v1.Operations service.

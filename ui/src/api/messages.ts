@@ -15,6 +15,7 @@ export interface Methods {
   "Tasks/CancelCall": { takes: CancelCallRequest; gives: CallInfo };
   "Tasks/CancelCalls": { takes: CancelCallsRequest; gives: CancelCallsResponse };
   "Tasks/ListDead": { takes: ListDeadRequest; gives: ListDeadResponse };
+  "Tasks/SummarizeDead": { takes: SummarizeDeadRequest; gives: DeadSummary };
   "Tasks/GetDead": { takes: GetDeadRequest; gives: DeadInfo };
   "Tasks/EditDead": { takes: EditDeadRequest; gives: DeadInfo };
   "Tasks/PatchDead": { takes: PatchDeadRequest; gives: PatchDeadResponse };
@@ -37,6 +38,11 @@ export interface Methods {
   "Objects/GetNetwork": { takes: GetNetworkRequest; gives: NetworkInfo };
   "Objects/ListSlots": { takes: ListSlotsRequest; gives: ListSlotsResponse };
   "Objects/GetHistory": { takes: GetHistoryRequest; gives: History };
+  "Objects/ListFlows": { takes: ListFlowsRequest; gives: ListFlowsResponse };
+  "Objects/Place": { takes: PlaceRequest; gives: ObjectResponse };
+  "Objects/ListCommits": { takes: ListCommitsRequest; gives: ListCommitsResponse };
+  "Objects/ListVersions": { takes: ListVersionsRequest; gives: ListVersionsResponse };
+  "Objects/PreviewSchedule": { takes: PreviewScheduleRequest; gives: ScheduleInfo };
   "Operations/Backup": { takes: BackupRequest; gives: BackupPiece };
   "Operations/BackupKept": { takes: BackupKeptRequest; gives: ObjectResponse };
   "Operations/Pause": { takes: PauseRequest; gives: ObjectResponse };
@@ -322,6 +328,7 @@ export interface FindCallsRequest {
   tracking?: string;
   rows?: number;
   pageToken?: string;
+  key?: string;
 }
 
 export interface FindCallsResponse {
@@ -371,6 +378,29 @@ export interface DeadInfo {
   edited?: boolean;
   message?: boolean;
   place?: string;
+}
+
+export interface SummarizeDeadRequest {
+  socket?: string;
+  type?: string;
+  since?: string;
+}
+
+export interface DeadSummary {
+  groups?: DeadGroup[];
+  total?: string;
+  more?: boolean;
+}
+
+export interface DeadGroup {
+  socket?: string;
+  type?: string;
+  count?: string;
+  first?: string;
+  last?: string;
+  message?: string;
+  call?: string;
+  isWorkflow?: boolean;
 }
 
 export interface GetDeadRequest {
@@ -924,6 +954,7 @@ export interface UpdateRequest {
   fields?: string[];
   expect?: string;
   grace?: string;
+  expectCode?: string;
 }
 
 export interface DeleteRequest {
@@ -1023,6 +1054,10 @@ export interface TopologyRequest {
   rows?: number;
   weighed?: boolean;
   keep?: string[];
+  connected?: boolean;
+  rates?: boolean;
+  view?: string;
+  routingKey?: string;
 }
 
 export interface TopologyResponse {
@@ -1044,6 +1079,11 @@ export interface FlowSocket {
   figures?: SocketFigures;
   oldest?: Explanation;
   inputs?: GateInput[];
+  place?: Point;
+  rate?: number;
+  queueType?: string;
+  binding?: string;
+  takesAny?: boolean;
 }
 
 export interface SocketFigures {
@@ -1051,6 +1091,11 @@ export interface SocketFigures {
   running?: string;
   ended?: string;
   atGate?: string;
+}
+
+export interface Point {
+  x?: number;
+  y?: number;
 }
 
 export interface FlowPlug {
@@ -1141,6 +1186,7 @@ export interface History {
   minutes?: Minute[];
   since?: string;
   silent?: string[];
+  rates?: Rates;
 }
 
 export interface Minute {
@@ -1151,6 +1197,71 @@ export interface Minute {
   waited?: string;
   ran?: string;
   attempts?: string;
+}
+
+export interface Rates {
+  sockets?: Record<string, number>;
+}
+
+export interface ListFlowsRequest {
+}
+
+export interface ListFlowsResponse {
+  flows?: ConnectedFlow[];
+  total?: string;
+}
+
+export interface ConnectedFlow {
+  name?: string;
+  sockets?: string;
+  waiting?: string;
+  failed?: string;
+  stuck?: boolean;
+}
+
+export interface PlaceRequest {
+  view?: string;
+  places?: SocketPlace[];
+}
+
+export interface SocketPlace {
+  socket?: string;
+  at?: Point;
+}
+
+export interface ListCommitsRequest {
+  processor?: string;
+}
+
+export interface ListCommitsResponse {
+  commits?: Commit[];
+}
+
+export interface Commit {
+  hash?: string;
+  subject?: string;
+  author?: string;
+  time?: string;
+}
+
+export interface ListVersionsRequest {
+  processor?: string;
+  function?: string;
+}
+
+export interface ListVersionsResponse {
+  texts?: FunctionText[];
+}
+
+export interface FunctionText {
+  code?: string;
+  user?: string;
+  time?: string;
+}
+
+export interface PreviewScheduleRequest {
+  cron?: string;
+  timezone?: string;
 }
 
 export interface BackupRequest {

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+)
+
+// linkCall prints the address of a call's page, once it is known that there is such a call.
+func (c *cli) linkCall(ctx context.Context, id string) error {
+	net, err := c.connectToLook()
+	if err != nil {
+		return err
+	}
+	call, err := net.GetCall(ctx, id, false)
+	if err != nil {
+		return err
+	}
+	addresses, err := c.whereToCall()
+	if err != nil {
+		return err
+	}
+	link := strings.TrimSuffix(addresses[0], "/") + "/ui/calls/" + call.Id
+	if !strings.Contains(link, "://") {
+		link = "http://" + link
+	}
+	if c.structured() {
+		return c.write(document.Object{{Name: "url", Value: link}})
+	}
+	_, err = fmt.Fprintln(c.out, link)
+	return err
+}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// summarizeDead prints how many letters died of what, the largest group first.
+func (c *cli) summarizeDead(ctx context.Context, f *deadFilter) error {
+	if f.tracking != "" || len(f.states) > 0 {
+		return messages.Errorf(messages.Invalid, "flowcli ls dead", "", "--summary filters only by --socket, --type and --since")
+	}
+	net, err := c.connectToLook()
+	if err != nil {
+		return err
+	}
+	if err := f.ready(ctx, net); err != nil {
+		return err
+	}
+	m := f.request(0)
+	summary, err := client.Ask(ctx, net, messagesconnect.TasksClient.SummarizeDead, &messages.SummarizeDeadRequest{Socket: m.Socket, Type: m.Type, Since: m.Since})
+	if err != nil {
+		return err
+	}
+	list, rows := []document.Object{}, [][]string{}
+	for _, g := range summary.Groups {
+		rows = append(rows, []string{fmt.Sprint(g.Count), g.Socket, g.Type, clock(g.First), clock(g.Last), firstLine(g.Message)})
+		list = append(list, document.Object{{Name: "count", Value: g.Count}, {Name: "socket", Value: g.Socket}, {Name: "type", Value: g.Type},
+			{Name: "first", Value: clock(g.First)}, {Name: "last", Value: clock(g.Last)}, {Name: "reason", Value: g.Message}})
+	}
+	if c.structured() {
+		return c.writeList(list, document.Object{{Name: "groups", Value: list}, {Name: "total", Value: summary.Total}, {Name: "more", Value: summary.More}})
+	}
+	if summary.More {
+		c.notef("only the latest %d are counted: narrow them down with --socket or --type", summary.Total)
+	}
+	return c.table([]string{"Count", "Socket", "Type", "First", "Last", "Reason"}, rows)
+}

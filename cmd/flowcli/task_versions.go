@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// showVersions prints the texts that were put in the place of a task's function, the latest first.
+func (c *cli) showVersions(ctx context.Context, name string) error {
+	net, err := c.connectToLook()
+	if err != nil {
+		return err
+	}
+	found, err := net.Get(ctx, messages.Kind_KIND_TASK, name)
+	if err != nil {
+		return err
+	}
+	task := found.Object.GetTask()
+	kept, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListVersions, &messages.ListVersionsRequest{Processor: task.GetProcessor(), Function: task.GetFunction()})
+	if err != nil {
+		return err
+	}
+	if c.structured() {
+		list := []document.Object{}
+		for _, t := range kept.Texts {
+			list = append(list, document.Object{{Name: "time", Value: clock(t.Time)}, {Name: "user", Value: t.User}, {Name: "code", Value: t.Code}})
+		}
+		return c.writeList(list, document.Object{{Name: "versions", Value: list}})
+	}
+	if len(kept.Texts) == 0 {
+		c.notef("task %s has no earlier texts", name)
+	}
+	for _, t := range kept.Texts {
+		fmt.Fprintf(c.out, "# %s %s\n%s\n\n", clock(t.Time), t.User, strings.TrimRight(t.Code, "\n"))
+	}
+	return nil
+}
