@@ -281,3 +281,15 @@ func TestAFailedWorkflowIsSentAgain(t *testing.T) {
 		t.Errorf("sent again it is %s with %s", rec.State, rec.Result)
 	}
 }
+
+func TestTheFirstOfTwoFailuresIsTold(t *testing.T) {
+	w := worldAt(t, messages.FeatureLevel)
+	members, batch := starts(w.do(workflowOf(t, "run", `{"map": "fail"}`, "[1,2]"))), &messages.CompleteBatch{}
+	for _, s := range []*messages.Start{members[1], members[0]} {
+		batch.Completes = append(batch.Completes, &messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Outcome: messages.Outcome_BAD_RESULT})
+	}
+	w.do(batch)
+	if f := w.ended("run").Error; f.GetPath() != "1" {
+		t.Errorf("it fails with %v", f)
+	}
+}

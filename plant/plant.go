@@ -60,6 +60,11 @@ const (
 	CancelledStep Bug = "cancelled-step" // a workflow does not hear that one of its steps was cancelled
 	TodaysCode    Bug = "todays-code"    // a step runs today's code, and not what its workflow began with
 	PinMissed     Bug = "pin-missed"     // a workflow that came before its partition heard of new code changes to that in the middle
+
+	WindowEmpty    Bug = "window-empty"    // a list begins no member in the place of one that has ended
+	StopMisses     Bug = "stop-misses"     // a workflow that ends does not cancel steps that are still in their mailbox
+	SecondFailure  Bug = "second-failure"  // of two steps that fail in one command, the second is told
+	PauseForgotten Bug = "pause-forgotten" // a pause is not kept in the state, where a new leader would find it
 )
 
 // Mistakes in what calls lead to.

@@ -1,11 +1,13 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -15,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 	"github.com/elasticcode/flow/outbox"
+	"github.com/elasticcode/flow/sim/audit"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -31,7 +34,7 @@ var walkFlow = &twin.Flow{
 }
 
 // TestWorkflowsGiveWhatTheirStepsGive runs random trees in two partitions, as state machines alone. Sessions end,
-// workers die, steps are cancelled, ends come late, and messages come twice.
+// workers die, steps are cancelled, ends come late, and messages come twice; workflows are paused, answered and run again.
 func TestWorkflowsGiveWhatTheirStepsGive(t *testing.T) {
 	n := walkedWorkflows
 	if testing.Short() {
@@ -43,6 +46,11 @@ func TestWorkflowsGiveWhatTheirStepsGive(t *testing.T) {
 		w.run()
 		for _, v := range w.judge(ends) {
 			t.Fatalf("seed %d: %s", seed, v)
+		}
+		again := w.rerun()
+		w.run()
+		for _, v := range audit.Workflows(again, w.recordsWithTaken()) {
+			t.Fatalf("seed %d, run again: %s", seed, v)
 		}
 	}
 	t.Logf("%d workflows ended: %v", n, ends)
@@ -60,6 +68,8 @@ type workflowWalk struct {
 	sides   [2]*walkedPartition
 	running []*messages.Start
 	sent    []messages.CallID
+	trees   map[messages.CallID]*messages.StartWorkflow
+	paused  []messages.CallID
 	told    History
 	model   uint64 // index of the model's log: the code that serves is named for the one since which it does
 }
@@ -72,7 +82,7 @@ type walkedPartition struct {
 }
 
 func newWorkflowWalk(t *testing.T, seed uint64) *workflowWalk {
-	w := &workflowWalk{t: t, rng: rand.New(rand.NewPCG(seed, 17)), now: epoch / 1000, model: 1}
+	w := &workflowWalk{t: t, rng: rand.New(rand.NewPCG(seed, 17)), now: epoch / 1000, model: 1, trees: map[messages.CallID]*messages.StartWorkflow{}}
 	for i := range w.sides {
 		p := &walkedPartition{replayed: &replayed{group: messages.GroupID(i + 1), state: kv.NewMap()}}
 		w.sides[i] = p
@@ -140,6 +150,9 @@ func (w *workflowWalk) serve(p *walkedPartition) {
 // start sends a random tree.
 func (w *workflowWalk) start() {
 	document := twin.Random.Document(walkFlow, w.rng)
+	if w.rng.IntN(8) == 0 {
+		document = `{"parallel":[` + document + `,{"pipeline":[{"event":"go"},"one0"]}]}`
+	}
 	root, err := tree.Read([]byte(document))
 	if err != nil {
 		w.t.Fatal(err)
@@ -155,8 +168,77 @@ func (w *workflowWalk) start() {
 		}
 	}
 	w.do(home, m)
-	w.sent = append(w.sent, id)
+	w.sent, w.trees[id] = append(w.sent, id), m
 	w.told = append(w.told, Entry{Line: "planned " + key + " " + document}, Entry{Line: fmt.Sprintf("accepted %s %s", key, id)})
+}
+
+func (w *workflowWalk) home(id messages.CallID) *walkedPartition { return w.sides[id.Partition()-1] }
+
+// steer pauses a workflow that has not been paused before, or else lets some go on.
+func (w *workflowWalk) steer() {
+	id := w.sent[w.rng.IntN(len(w.sent))]
+	c, _ := flow.GetCall(w.home(id).state, id, false, w.now)
+	if slices.ContainsFunc(c.Events, func(e *messages.Event) bool { return e.Name == "paused" }) {
+		w.release()
+		return
+	}
+	w.do(w.home(id), &messages.Steer{Workflow: id.Bytes(), Pause: true})
+	w.paused = append(w.paused, id)
+}
+
+// release answers an event, or else resumes a workflow. It says whether one was waiting for that.
+func (w *workflowWalk) release() bool {
+	for _, id := range w.sent {
+		if c, _ := flow.GetCall(w.home(id).state, id, false, w.now); len(c.Awaits) > 0 {
+			w.do(w.home(id), &messages.Answer{Workflow: id.Bytes(), Event: c.Awaits[0].Event})
+			return true
+		}
+	}
+	if len(w.paused) == 0 {
+		return false
+	}
+	w.do(w.home(w.paused[0]), &messages.Steer{Workflow: w.paused[0].Bytes()})
+	w.paused = w.paused[1:]
+	return true
+}
+
+// rerun runs the workflows that have failed once more, each as a run of its own, and gives them for the auditor.
+func (w *workflowWalk) rerun() (again []audit.Workflow) {
+	for _, old := range w.sent {
+		m := proto.CloneOf(w.trees[old])
+		given := m.Call.Arguments.Positional
+		// An answer that is taken over stands in no record of the new workflow.
+		if c, _ := flow.GetEnded(w.home(old).state, old); c.State != messages.CallState_FAILED || bytes.Contains(given[0], []byte(`"event"`)) {
+			continue
+		}
+		id := rerunOf(old)
+		m.Call.Id, m.Rerun, m.Pinned = id.Bytes(), &messages.Rerun{Of: old.Bytes()}, w.model
+		w.do(w.home(old), m)
+		root, _ := tree.Read(given[0])
+		again = append(again, audit.Workflow{ID: id, Tree: root, Input: given[1]})
+	}
+	return again
+}
+
+func rerunOf(old messages.CallID) messages.CallID {
+	return messages.NewCallID("again "+old.String(), old.Partition(), 0)
+}
+
+// recordsWithTaken gives all calls. A member of a map that a rerun takes over as a whole makes no calls, so
+// those that it made before count for the rerun.
+func (w *workflowWalk) recordsWithTaken() []*messages.Call {
+	all := append(recordsOf(w.sides[0].state), recordsOf(w.sides[1].state)...)
+	for _, member := range all {
+		if member.Socket != messages.WorkflowSocket || !slices.ContainsFunc(member.Events, func(e *messages.Event) bool { return strings.HasPrefix(e.Note, "from call ") }) {
+			continue
+		}
+		for _, c := range all {
+			if c.Socket != messages.WorkflowSocket && strings.HasPrefix(c.Step.Path+".", member.Step.Path+".") && rerunOf(messages.CallIDFrom(c.Tracking)) == messages.CallIDFrom(member.Tracking) {
+				c.Tracking = member.Tracking
+			}
+		}
+	}
+	return all
 }
 
 // run lets things happen in any order until nothing is left to do.
@@ -183,10 +265,12 @@ func (w *workflowWalk) run() {
 				id = w.sent[w.rng.IntN(len(w.sent))].Bytes()
 			}
 			w.do(w.sides[messages.CallIDFrom(id).Partition()-1], &messages.Cancel{Call: id})
+		case n < 28 && len(w.sent) > 0 && len(w.running) > 0:
+			w.steer()
 		case n < 50 && w.carry(p):
 		case len(w.running) > 0:
 			w.answer()
-		case !w.carry(w.sides[0]) && !w.carry(w.sides[1]) && !w.tick() && len(w.sent) == workflowsAtOnce:
+		case !w.carry(w.sides[0]) && !w.carry(w.sides[1]) && !w.tick() && !w.release() && len(w.sent) == workflowsAtOnce:
 			return
 		}
 	}

@@ -129,7 +129,9 @@ func (e *Engine) member(n, i uint32, result []byte, f *messages.Failure) {
 	e.setCell(n, i, c)
 	e.keep(listKey(e.place, n), encode(l))
 	if l.Ended < l.Members {
-		e.fills = append(e.fills, n)
+		if !plant.On(plant.WindowEmpty) {
+			e.fills = append(e.fills, n)
+		}
 		return
 	}
 	result, f = e.join(n, l)

@@ -3,6 +3,7 @@ package workflow
 import (
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/plant"
 )
 
 // A paused workflow begins nothing. Steps that were to begin are held back, and so are
@@ -11,7 +12,7 @@ import (
 
 // Pause holds the workflow back. What is under way runs on.
 func (e *Engine) Pause() Out {
-	if e.state.Paused == 0 {
+	if e.state.Paused == 0 && !plant.On(plant.PauseForgotten) {
 		e.state.Paused = e.now
 	}
 	return e.save()

@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/flow/apply"
 	"github.com/elasticcode/flow/flow/call"
 	"github.com/elasticcode/flow/flow/calls"
@@ -17,6 +19,9 @@ import (
 // another turn, and no recursion.
 func Advance(ctx *apply.Context) {
 	budget := workflow.Work
+	if plant.On(plant.SecondFailure) {
+		slices.Reverse(ctx.Workflows)
+	}
 	for len(ctx.Workflows) > 0 {
 		event := ctx.Workflows[0]
 		ctx.Workflows = ctx.Workflows[1:]

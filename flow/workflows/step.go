@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/flow/workflow"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/plant"
 )
 
 // begin makes the call that a step is: here, or in the partition of its socket. What a map
@@ -183,6 +184,9 @@ func stop(ctx *apply.Context, home *call.Record, s workflow.Step) {
 		return
 	}
 	if place, ok := call.Find(ctx.Tx, id); ok {
+		if plant.On(plant.StopMisses) && call.At(ctx.Tx, place).State == messages.CallState_QUEUED {
+			return
+		}
 		calls.Stop(ctx, place, reason)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
@@ -26,9 +27,13 @@ type Workflow struct {
 func Workflows(sent []Workflow, calls []*messages.Call) (wrong []string) {
 	cut := map[messages.CallID]bool{} // runs of which somebody cancelled a member of a map: nobody can say what it would have given
 	byID, steps := map[messages.CallID]*messages.Call{}, map[messages.CallID]map[string][]*messages.Call{}
+	own := map[messages.CallID][]*messages.Call{} // steps, by their workflow
 	for _, c := range calls {
 		id := messages.CallIDFrom(c.Id)
 		byID[id] = c
+		if home := messages.CallIDFrom(c.Flowparent); c.Step != nil {
+			own[home] = append(own[home], c)
+		}
 		switch {
 		case c.Socket == messages.WorkflowSocket && c.State < messages.CallState_FINISHED:
 			wrong = append(wrong, fmt.Sprintf("workflow %s is stranded: it is %s", id, c.State))
@@ -47,7 +52,10 @@ func Workflows(sent []Workflow, calls []*messages.Call) (wrong []string) {
 		c := byID[w.ID]
 		if c == nil {
 			wrong = append(wrong, fmt.Sprintf("workflow %s was accepted and is not there", w.ID))
-		} else if why := w.ended(c, steps[w.ID]); why != "" && !cut[w.ID] {
+			continue
+		}
+		wrong = append(wrong, w.outOfOrder(c, own[w.ID])...)
+		if why := w.ended(c, steps[w.ID]); why != "" && !cut[w.ID] {
 			wrong = append(wrong, fmt.Sprintf("workflow %s is %s with %s %v: %s", w.ID, c.State, c.Result, c.Error, why))
 		}
 	}
@@ -61,6 +69,9 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 	}
 	unsure, missing := byReference(c, steps), ""
 	result, failed := treetest.Run(w.Tree, w.Input, func(socket string, args []json.RawMessage, named map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
+		if event, ok := strings.CutPrefix(socket, treetest.Event); ok && answered(c, event) {
+			return json.RawMessage("null"), nil
+		}
 		asked := question(socket, args, named)
 		same := steps[asked]
 		if len(same) == 0 {
@@ -86,6 +97,11 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 		return fmt.Sprintf("its steps give %s", result)
 	}
 	return ""
+}
+
+// answered says whether an event was answered. Records do not keep with what, so only one that hands on its input can be judged.
+func answered(c *messages.Call, event string) bool {
+	return slices.ContainsFunc(c.Events, func(e *messages.Event) bool { return e.Name == "answered" && e.Note == event })
 }
 
 // byReference says whether a value is kept apart: the records do not show it.

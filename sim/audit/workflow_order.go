@@ -1,0 +1,71 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/elasticcode/flow/flow/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// outOfOrder says which of a workflow's own steps began or ended when it should not have. Each partition has
+// its own clock, so times are only compared within one.
+func (w Workflow) outOfOrder(c *messages.Call, steps []*messages.Call) (wrong []string) {
+	for _, s := range steps {
+		id := messages.CallIDFrom(s.Id)
+		why := ""
+		switch {
+		case id.String() == c.Error.GetCall() && (s.State == messages.CallState_FINISHED || s.Error != nil && s.State == messages.CallState_FAILED && s.Error.Type != c.Error.Type):
+			why = "is named for an error that it does not have"
+		case id.Partition() != w.ID.Partition() || c.Finished == 0:
+		case s.Received > c.Finished:
+			why = "began after the workflow had ended"
+		case s.Finished > c.Finished && len(steps) <= workflow.Work: // more are stopped in pieces
+			why = "was not stopped when the workflow ended"
+		case pausedAt(c, s.Received):
+			why = "began while the workflow was paused"
+		}
+		if why != "" {
+			wrong = append(wrong, fmt.Sprintf("part %s of workflow %s %s", s.Step.Path, w.ID, why))
+		}
+	}
+	return append(wrong, w.beyondConcurrency(steps)...)
+}
+
+// pausedAt says whether a time lies within a pause. A command at its very begin or end may lie outside.
+func pausedAt(c *messages.Call, at int64) (paused bool) {
+	for _, e := range c.Events {
+		switch {
+		case e.Name == "paused" && e.Time < at:
+			paused = true
+		case e.Name == "resumed" && e.Time <= at:
+			paused = false
+		}
+	}
+	return paused
+}
+
+// beyondConcurrency finds maps that had more members under way than they may. All members of a map are in one partition.
+func (w Workflow) beyondConcurrency(steps []*messages.Call) (wrong []string) {
+	type change struct{ at, by int64 }
+	changes := map[uint32][]change{}
+	for _, s := range steps {
+		changes[s.Step.Part] = append(changes[s.Step.Part], change{s.Received, 1}, change{s.Finished, -1})
+	}
+	parts, _ := w.Tree.Numbered()
+	for n, p := range parts {
+		if p.Kind != messages.PartKind_PART_MAP || p.Concurrency == 0 {
+			continue
+		}
+		members, open := changes[uint32(n+1)], int64(0)
+		slices.SortFunc(members, func(a, b change) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.by, b.by)) })
+		for _, c := range members {
+			if open += c.by; open > int64(p.Concurrency) {
+				wrong = append(wrong, fmt.Sprintf("a map of workflow %s had %d members under way, beyond its concurrency", w.ID, open))
+				break
+			}
+		}
+	}
+	return wrong
+}
