@@ -2,6 +2,8 @@ package node
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -38,6 +40,14 @@ func (m *mask) bytes(text []byte) []byte {
 	return []byte(m.replace.Replace(string(text)))
 }
 
+// inJSON says whether a JSON text holds a secret. It is decoded, since JSON may write a character in several ways.
+func (m *mask) inJSON(text string) bool {
+	var value any
+	_ = json.Unmarshal([]byte(text), &value) // what is no JSON is looked at as it stands
+	both := text + fmt.Sprint(value)
+	return m.replace.Replace(both) != both
+}
+
 // event masks what a worker tells.
 func (m *mask) event(e worker.Event) worker.Event {
 	if m == nil {
@@ -48,6 +58,9 @@ func (m *mask) event(e worker.Event) worker.Event {
 		e.Log = m.bytes(e.Log)
 		if f := e.Failure; f != nil {
 			f.Message, f.Traceback = m.replace.Replace(f.Message), m.replace.Replace(f.Traceback)
+			if m.inJSON(f.Args) {
+				f.Args = ""
+			}
 		}
 	case worker.Exited:
 		e.Tail, e.Log = m.replace.Replace(e.Tail), m.bytes(e.Log)

@@ -20,7 +20,7 @@ func (talker) Printed(*messages.PrintedQuery) *messages.PrintedAnswer {
 func TestSecretsAreMasked(t *testing.T) {
 	w := newWorkers(func(_ context.Context, _ messages.Environment, events func(...worker.Event)) (process, error) {
 		events(&worker.Done{Result: []byte(`"postgres://joe:pw"`), Log: []byte("at postgres://joe:pw/db, abc"),
-			Failure: &messages.Failure{Message: "no postgres://joe:pw/db", Traceback: "f('postgres://joe:pw')"}},
+			Failure: &messages.Failure{Message: "no postgres://joe:pw/db", Traceback: "f('postgres://joe:pw')", Args: `[1, "postgres:\/\/joe:pw"]`}},
 			worker.Exited{Tail: "postgres://joe:pw", Log: []byte("postgres://joe:pw!")})
 		return talker{}, nil
 	})
@@ -35,7 +35,7 @@ func TestSecretsAreMasked(t *testing.T) {
 	done, exited := told[0].(*actors.Done), told[1].(actors.Exited)
 	for _, row := range [][2]string{
 		{string(done.Log), "at ***, abc"}, {done.Failure.Message, "no ***"}, {done.Failure.Traceback, "f('***')"}, {string(done.Result), `"postgres://joe:pw"`},
-		{exited.Tail, "***"}, {string(exited.Log), "***!"}, {string(p.Printed(nil).Text), "at ***"},
+		{done.Failure.Args, ""}, {exited.Tail, "***"}, {string(exited.Log), "***!"}, {string(p.Printed(nil).Text), "at ***"},
 	} {
 		if row[0] != row[1] {
 			t.Errorf("%q, want %q", row[0], row[1])

@@ -259,9 +259,11 @@ func (d *Done) decode(body []byte) (err error) {
 		d.Outcome, d.Tree = messages.Outcome_OK, texts[0]
 	case messages.Outcome_EXCEPTION, messages.Outcome_BAD_RESULT, messages.Outcome_RELEASED:
 		classes := strings.SplitN(validText(texts[2]), "\n", 1+messages.MaxBases) // its own, and those that it is derived from
-		// There is no result: in its place stands after how many milliseconds to try again, if the function said so.
-		after, _ := strconv.ParseInt(string(texts[0]), 10, 64)
-		d.Failure = &messages.Failure{RetryAfter: after, Type: classes[0], Message: validText(texts[3]), Traceback: validText(texts[4]), Bases: classes[1:]}
+		// There is no result: in its place stands after how many milliseconds to try again, if the function said so,
+		// and in a second line the arguments of the exception.
+		retry, args, _ := strings.Cut(validText(texts[0]), "\n")
+		after, _ := strconv.ParseInt(retry, 10, 64)
+		d.Failure = &messages.Failure{RetryAfter: after, Args: args, Type: classes[0], Message: validText(texts[3]), Traceback: validText(texts[4]), Bases: classes[1:]}
 	default:
 		return fmt.Errorf("an answer with outcome %d", d.Outcome)
 	}

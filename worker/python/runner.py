@@ -24,7 +24,7 @@ if sys.path[:1] != [HERE]:  # as with PYTHONSAFEPATH
 
 import flow_runner  # noqa: E402
 from flow_runner.environment import call_environment  # noqa: E402
-from flow_runner.failures import bounded, failure, retry_after  # noqa: E402
+from flow_runner.failures import arguments as error_arguments, bounded, failure, retry_after  # noqa: E402
 from flow_runner.functions import Module, is_coroutine  # noqa: E402
 from flow_runner.lending import LENT, TURN  # noqa: E402
 from flow_runner.live import Live  # noqa: E402
@@ -233,7 +233,9 @@ class Runner:
         """Gives the outcome of a call that has raised, when it wants to be tried again, and the other texts of its answer."""
         if isinstance(error, BadResult):
             return BAD_RESULT, b"", (b"bad_result", bounded("%s: %s" % (function and function.name, error), 4096), b"", b"", b"")
-        return EXCEPTION, retry_after(error), failure(error, self.hello["max_traceback"]) + (b"", b"")
+        if function and isinstance(error, AttributeError):
+            function.explain_dict(error)
+        return EXCEPTION, retry_after(error) + error_arguments(error), failure(error, self.hello["max_traceback"]) + (b"", b"")
 
     def routed(self, result: bytes, routed: dict[str, dict]) -> tuple[bytes, ...]:
         plugs, output = (self.results.encode(routed[r], r) if routed.get(r) else b"" for r in ("plugs", "output"))

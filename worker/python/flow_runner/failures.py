@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import os
 import sys
 import traceback
 
 OWN = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 LOOP = os.path.join(os.path.dirname(os.__file__), "asyncio", "")  # it calls the functions that are coroutines
+MAX_ARGUMENTS = 4096  # bytes of JSON, as in messages/failure.go
 MAX_BASES = 16  # classes that an exception's own is derived from, as in messages/bounds.go
 
 
@@ -38,6 +40,15 @@ def retry_after(error: BaseException) -> bytes:
     """Gives after how many milliseconds a call wants to be tried again that raised elasticcode.Retry; empty: it did not."""
     package = sys.modules.get("elasticcode.errors")
     return b"%d" % error.milliseconds if package and isinstance(error, package.Retry) else b""
+
+
+def arguments(error: BaseException) -> bytes:
+    """Gives the arguments of an exception as a line of JSON; empty: its message says as much, or they have no short JSON."""
+    try:
+        text = "" if error.args == (str(error),) else json.dumps(error.args, allow_nan=False)
+    except Exception:
+        return b""
+    return b"\n" + text.encode() if 0 < len(text) <= MAX_ARGUMENTS else b""
 
 
 def cut_own_frames(error: BaseException | None) -> None:

@@ -40,6 +40,22 @@ class Function:
         if error.__traceback__ is not None and error.__traceback__.tb_next is None:
             error.args = ("%s; the signature is %s" % (error, self.signature),)
 
+    def explain_dict(self, error: AttributeError) -> None:
+        """Says how to get the model that an annotation names, to a function that took a dict for one."""
+        import typing
+
+        def is_model(hint: Any) -> bool:
+            return hasattr(hint, "__dataclass_fields__") or hasattr(hint, "parse_obj") or any(map(is_model, typing.get_args(hint)))
+
+        try:
+            if not str(error).startswith("'dict' object has no attribute") or hasattr(self.function, "__wrapped__"):
+                return
+            names = [name for name, hint in typing.get_type_hints(self.function).items() if name != "return" and is_model(hint)]
+        except Exception:  # an annotation names what only type checkers import
+            return
+        if names:
+            error.args = ("%s; argument %s arrives as plain JSON, and @task(convert=True) of elasticcode makes it what its annotation says" % (error, names[0]),)
+
 
 class Module:
     """The module that the node's first frame names, imported."""
