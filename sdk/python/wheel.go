@@ -20,7 +20,7 @@ var installed embed.FS
 //go:embed pyproject.toml
 var project string
 
-var projectField = regexp.MustCompile(`(?m)^(version|description|requires-python) = "(.*)"$`)
+var projectField = regexp.MustCompile(`(?m)^(version|description|requires-python|elasticcode) = "(.*)"$`)
 
 // Wheel gives the package as a file for pip, and the file's name: as build/backend.py makes it in a clone.
 func Wheel() (name string, wheel []byte, err error) {
@@ -53,6 +53,7 @@ func Wheel() (name string, wheel []byte, err error) {
 	info := stem + ".dist-info/"
 	for _, f := range [][2]string{
 		{"METADATA", fmt.Sprintf("Metadata-Version: 2.1\nName: elasticcode\nVersion: %s\nSummary: %s\nRequires-Python: %s\n", about["version"], about["description"], about["requires-python"])},
+		{"entry_points.txt", "[pytest11]\nelasticcode = " + about["elasticcode"] + "\n"},
 		{"WHEEL", "Wheel-Version: 1.0\nGenerator: flowcli\nRoot-Is-Purelib: true\nTag: py3-none-any\n"},
 	} {
 		if err == nil {

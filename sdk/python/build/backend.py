@@ -1,9 +1,10 @@
-"""Builds the wheel with the standard library alone, so that pip needs no index for it (PEP 517, PEP 427)."""
+"""Builds the wheels with the standard library alone, so that pip needs no index for them (PEP 517, PEP 427)."""
 
 from __future__ import annotations
 
 import base64
 import hashlib
+import io
 import re
 import tarfile
 import zipfile
@@ -12,42 +13,69 @@ from typing import Any
 
 HERE = Path(__file__).resolve().parent.parent
 NAME = "elasticcode"
-# Python 3.9 cannot read TOML, so the few lines that count are found by their names.
-FIELDS = dict(re.findall(r'^(version|description|requires-python) = "(.*)"$', (HERE / "pyproject.toml").read_text("utf-8"), re.M))
-STEM = f"{NAME}-{FIELDS['version']}"
-METADATA = f"Metadata-Version: 2.1\nName: {NAME}\nVersion: {FIELDS['version']}\nSummary: {FIELDS['description']}\nRequires-Python: {FIELDS['requires-python']}\n"
 
 
-def _write(directory: str, files: dict[str, bytes]) -> str:
-    """Writes a wheel; the same files give the same bytes."""
-    files[f"{STEM}.dist-info/METADATA"] = METADATA.encode()
-    files[f"{STEM}.dist-info/WHEEL"] = b"Wheel-Version: 1.0\nGenerator: backend\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
-    record = f"{STEM}.dist-info/RECORD"
-    lines = []
-    for name, data in files.items():
-        digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
-        lines.append(f"{name},sha256={digest},{len(data)}\n")
-    files[record] = "".join([*lines, record + ",,\n"]).encode()
-    wheel = f"{STEM}-py3-none-any.whl"
-    with zipfile.ZipFile(Path(directory) / wheel, "w", zipfile.ZIP_DEFLATED) as z:
+def _fields(project: Path) -> dict[str, str]:
+    """Python 3.9 cannot read TOML, so the few lines that count are found by their names."""
+    return dict(re.findall(r'^([a-z-]+) = "(.*)"$', (project / "pyproject.toml").read_text("utf-8"), re.M))
+
+
+class Distribution:
+    """The hooks of PEP 517 for the project in a folder, which ships some of the packages beside this backend."""
+
+    def __init__(self, project: Path, packages: list[str]) -> None:
+        self.project, self.packages, fields = project, packages, _fields(project)
+        version = _fields(HERE).get("version") or re.findall(r"^Version: (.*)$", (HERE / "PKG-INFO").read_text("utf-8"), re.M)[0]
+        self.name = fields["name"].replace("-", "_")
+        self.stem = f"{self.name}-{version}"
+        self.info = {
+            "METADATA": f"Metadata-Version: 2.1\nName: {fields['name']}\nVersion: {version}\nSummary: {fields['description']}\nRequires-Python: {fields['requires-python']}\n",
+            "WHEEL": "Wheel-Version: 1.0\nGenerator: backend\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+        }
+        if self.name == NAME:
+            self.info["entry_points.txt"] = f"[pytest11]\n{NAME} = {fields[NAME]}\n"
+        else:
+            self.info["METADATA"] += f"Requires-Dist: {NAME}=={version}\n"
+
+    def build_wheel(self, wheel_directory: str, config_settings: dict[str, Any] | None = None, metadata_directory: str | None = None) -> str:
+        return self._write(wheel_directory, _sources(self.packages))
+
+    def build_editable(self, wheel_directory: str, config_settings: dict[str, Any] | None = None, metadata_directory: str | None = None) -> str:
+        return self._write(wheel_directory, {f"__editable__.{self.name}.pth": f"{HERE}\n".encode()})
+
+    def build_sdist(self, sdist_directory: str, config_settings: dict[str, Any] | None = None) -> str:
+        files = {f.name: f.read_bytes() for f in (self.project / "pyproject.toml", *self.project.glob("*.py"))}
+        files.update({"PKG-INFO": self.info["METADATA"].encode(), **_sources(["build", *self.packages])})
+        sdist = f"{self.stem}.tar.gz"
+        with tarfile.open(Path(sdist_directory) / sdist, "w:gz") as t:
+            for name, data in files.items():
+                entry = tarfile.TarInfo(f"{self.stem}/{name}")
+                entry.size = len(data)
+                t.addfile(entry, io.BytesIO(data))
+        return sdist
+
+    def _write(self, directory: str, files: dict[str, bytes]) -> str:
+        """Writes a wheel; the same files give the same bytes."""
+        files.update({f"{self.stem}.dist-info/{name}": text.encode() for name, text in self.info.items()})
+        record = f"{self.stem}.dist-info/RECORD"
+        lines = []
         for name, data in files.items():
-            z.writestr(zipfile.ZipInfo(name, (1980, 1, 1, 0, 0, 0)), data, zipfile.ZIP_DEFLATED)
-    return wheel
+            digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
+            lines.append(f"{name},sha256={digest},{len(data)}\n")
+        files[record] = "".join([*lines, record + ",,\n"]).encode()
+        wheel = f"{self.stem}-py3-none-any.whl"
+        with zipfile.ZipFile(Path(directory) / wheel, "w", zipfile.ZIP_DEFLATED) as z:
+            for name, data in files.items():
+                z.writestr(zipfile.ZipInfo(name, (1980, 1, 1, 0, 0, 0)), data, zipfile.ZIP_DEFLATED)
+        return wheel
 
 
-def build_wheel(wheel_directory: str, config_settings: dict[str, Any] | None = None, metadata_directory: str | None = None) -> str:
-    # pyfi has no __init__.py of its own: repositories have packages below that name, too.
-    found = sorted(f for package in (NAME, "pyfi") for f in (HERE / package).rglob("*") if f.suffix == ".py" or f.name == "py.typed")
-    return _write(wheel_directory, {f.relative_to(HERE).as_posix(): f.read_bytes() for f in found})
+def _sources(folders: list[str]) -> dict[str, bytes]:
+    found = sorted(f for folder in folders for f in (HERE / folder).rglob("*") if f.suffix == ".py" or f.name == "py.typed")
+    return {f.relative_to(HERE).as_posix(): f.read_bytes() for f in found}
 
 
-def build_editable(wheel_directory: str, config_settings: dict[str, Any] | None = None, metadata_directory: str | None = None) -> str:
-    return _write(wheel_directory, {f"__editable__.{NAME}.pth": f"{HERE}\n".encode()})
-
-
-def build_sdist(sdist_directory: str, config_settings: dict[str, Any] | None = None) -> str:
-    name = f"{STEM}.tar.gz"
-    with tarfile.open(Path(sdist_directory) / name, "w:gz") as t:
-        for part in ("pyproject.toml", "build", NAME, "pyfi"):
-            t.add(HERE / part, f"{STEM}/{part}", filter=lambda i: None if "__pycache__" in i.name else i)
-    return name
+# pyfi has no __init__.py of its own: repositories have packages below that name, too.
+# It ships here as well as in elasticcode-pyfi, for programs that install elasticcode alone.
+_OWN = Distribution(HERE, [NAME, "pyfi"])
+build_wheel, build_editable, build_sdist = _OWN.build_wheel, _OWN.build_editable, _OWN.build_sdist

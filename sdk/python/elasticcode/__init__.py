@@ -17,12 +17,12 @@ from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound,
 
 if TYPE_CHECKING:
     from ._wire import Network, connect
-    from .result import Result
+    from .result import Progress, Result
     from .socket import Socket
     from .tree import Tree, event, funnel, parallel, pipeline, segment, sleep
 
 # What speaks to a network takes long to import, and a module that only says @task has no use for it.
-_LATER = {"Network": "_wire", "connect": "_wire", "Result": "result", "Socket": "socket"}
+_LATER = {"Network": "_wire", "connect": "_wire", "Progress": "result", "Result": "result", "Socket": "socket"}
 _LATER.update(dict.fromkeys(("Tree", "event", "funnel", "parallel", "pipeline", "segment", "sleep"), "tree"))
 
 
@@ -33,9 +33,9 @@ def __getattr__(name: str) -> Any:
     return value
 
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
-    "Call", "Cancelled", "Denied", "Expired", "FlowError", "Full", "Gone", "Network", "NotFound", "Quarantined", "Refused", "RemoteError", "Result",
+    "Call", "Cancelled", "Denied", "Expired", "FlowError", "Full", "Gone", "Network", "NotFound", "Progress", "Quarantined", "Refused", "RemoteError", "Result",
     "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "connect", "event", "funnel", "parallel", "pipeline", "segment", "sleep", "task", "this_call",
 ]  # fmt: skip

@@ -102,6 +102,8 @@ class Sender:
             sent.exception(1.0)
         except Timeout:
             self.watch(sent)  # others take their turn meanwhile
+        except FlowError as error:  # its end cannot be learnt, and its callbacks must not wait for ever
+            sent._refused(error)
         except RuntimeError:
             pass  # the interpreter is going down
 

@@ -2,17 +2,35 @@
 
 from __future__ import annotations
 
+import dataclasses
+import datetime
 import json
 from collections.abc import Iterator, Set
+from decimal import Decimal
+from enum import Enum
+from pathlib import PurePath
 from typing import Any
+from uuid import UUID
 
 from .errors import Refused
 
 
 def _without_json(value: Any) -> Any:
-    """Refuses what has no JSON, and says what to send in its place: people give open files, generators and results."""
+    """Writes what workers write of results, too. Of the rest it says what to send: people give open files, generators and results."""
     from .result import Result  # which needs this module
 
+    if hasattr(type(value), "model_dump"):  # pydantic
+        return value.model_dump(mode="json", by_alias=True)
+    if dataclasses.is_dataclass(type(value)):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    if isinstance(value, (datetime.date, datetime.time)):
+        return value.isoformat()
+    if isinstance(value, datetime.timedelta):
+        return value.total_seconds()
+    if isinstance(value, (Decimal, UUID, PurePath)):
+        return str(value)
+    if isinstance(value, Enum):
+        return value.value
     advice = ""
     if isinstance(value, (Iterator, Set)):
         advice = "; list(…) of it can be sent"

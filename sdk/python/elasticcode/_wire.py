@@ -52,10 +52,11 @@ def user() -> str:
 class Network:
     """The nodes of one network, and connections to them that are used again."""
 
-    def __init__(self, addresses: str | None = None) -> None:
+    def __init__(self, addresses: str | None = None, *, anonymous: bool = False) -> None:
+        """With anonymous, the nodes are shown no token: they know this user by the machine, or not at all."""
         self.addresses = _find.addresses(addresses)
         self._user = user()
-        self._headers: dict[str, dict[str, str]] = {}  # that say who asks, by address
+        self._headers: dict[str, dict[str, str]] = {address: {} for address in self.addresses if anonymous}  # that say who asks, by address
         self._lock = threading.Lock()
         self._idle: list[tuple[str, http.client.HTTPConnection]] = []
         self._first = 0  # which address answered last
@@ -83,6 +84,13 @@ class Network:
                 raise Unreachable(f"no node could do it for {patience:.0f} s; the last said: {failed}")
             time.sleep(pause)
             pause = min(2 * pause, 1.0)
+
+    def close(self) -> None:
+        """Closes the connections that are not in use. A later request opens another."""
+        with self._lock:
+            idle, self._idle = self._idle, []
+        for _, connection in idle:
+            connection.close()
 
     def _exchange(self, address: str, method: str, body: bytes, timeout: float, parent: str) -> tuple[int, dict[str, Any]]:
         connection, used = self._take(address, timeout)
@@ -141,6 +149,9 @@ class Here(Network):
 
     def __init__(self) -> None:
         self.addresses = []
+
+    def ask(self, method: str, request: Mapping[str, Any], wait: float = 0.0, patience: float = PATIENCE, parent: str = "") -> dict[str, Any]:
+        raise Refused(f"testing.local runs calls to their end and keeps nothing of them, so it cannot do {method}; testing.node can")
 
     def call(self, request: Mapping[str, Any]) -> dict[str, Any]:
         """Runs a call or a workflow to its end, and tells of it as Tasks/Result does."""

@@ -14,7 +14,8 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Callable, TypeVar
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, overload
 
 from .errors import Refused
 
@@ -22,11 +23,21 @@ if TYPE_CHECKING:
     from datetime import datetime
 
 F = TypeVar("F", bound=Callable[..., Any])
+_SETTINGS = ("retries", "retry_delay", "no_retry", "timelimit", "rate", "ordered", "cron", "timezone", "interval", "missed", "overlap", "description")
+
+# The call that testing.local runs: the variables that a worker would set, and what the network would say of it.
+_local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
 
 
+class _Decorator(Protocol):
+    def __call__(self, function: F, /) -> F: ...
+
+
+# The overloads keep a function's types, so that Socket(function) has them.
+@overload
+def task(function: F, /, **settings: Any) -> F: ...
+@overload
 def task(
-    function: F | None = None,
-    /,
     *,
     retries: int | None = None,
     retry_delay: float | str | None = None,
@@ -40,23 +51,36 @@ def task(
     missed: str | None = None,
     overlap: str | None = None,
     description: str | None = None,
-) -> Any:
-    """Says how a function's socket is to be set. It changes nothing here: `flowcli spawn` reads the values from the text, so
-    they stand there as they are, not as variables. What somebody has set by hand stays."""
-    return function if function is not None else lambda it: it
+    convert: bool = False,
+) -> _Decorator: ...
+def task(function: Any = None, /, *, convert: bool = False, **settings: Any) -> Any:
+    """Says how a function's socket is to be set. `flowcli spawn` reads the values from the text, so they stand there as they
+    are, not as variables. What somebody has set by hand stays.
+
+    The function stays as it is, unless convert=True: then its arguments become what their annotations say, such as a
+    data class, a pydantic model or a date.
+    """
+    if unknown := settings.keys() - _SETTINGS:
+        raise TypeError(f"@task has no setting {min(unknown)}; there are: convert, {', '.join(_SETTINGS)}")
+    if not convert:
+        return function if function is not None else lambda it: it
+    from ._convert import converting  # which takes long to import
+
+    return converting(function) if function is not None else converting
 
 
 class Call:
     """The call that runs in this process."""
 
     def __init__(self) -> None:
-        self.id = os.environ.get("FLOW_CALL", "")
+        self._known: dict[str, Any] | None = _local.get()
+        variables = self._known or os.environ
+        self.id: str = variables.get("FLOW_CALL", "")
         if not self.id:
             raise Refused("this_call() is for functions that run in the network: no call runs in this process")
-        self.tracking, self.socket = os.environ["FLOW_TRACKING"], os.environ["FLOW_SOCKET"]
-        self.attempt = int(os.environ["FLOW_ATTEMPT"])
-        self.traceparent = os.environ.get("TRACEPARENT", "")  # its place in a trace, as W3C writes it; empty: it is not traced
-        self._known: dict[str, Any] | None = None
+        self.tracking, self.socket = variables["FLOW_TRACKING"], variables["FLOW_SOCKET"]
+        self.attempt = int(variables["FLOW_ATTEMPT"])
+        self.traceparent = variables.get("TRACEPARENT", "")  # its place in a trace, as W3C writes it; empty: it is not traced
 
     @property
     def key(self) -> str:

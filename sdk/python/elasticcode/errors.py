@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import builtins
 import functools
+import json
 import sys
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -74,9 +75,10 @@ class RemoteError(FlowError):
         return self.message
 
     def __reduce__(self) -> Any:
-        return remote_error, ({"type": self.type, "message": self.message, "traceback": self.traceback, "bases": self._bases}, self._where())
+        return remote_error, ({"type": self.type, "message": self.message, "traceback": self.traceback, "bases": self._bases, "args": self._args}, self._where())
 
     _bases: tuple[str, ...] = ()
+    _args = ""  # as JSON
 
     def _where(self) -> dict[str, Any]:
         return {"id": self.call, "path": self.path, "node": self.node, "commit": self.commit, "attempts": self.attempt}
@@ -126,11 +128,14 @@ def remote_error(failure: Mapping[str, Any], where: Mapping[str, Any] | None = N
     error.type, error._bases = kind, bases
     error.message = str(failure.get("message", "")) or _who_cancelled(where) or kind or "the call failed"
     error.traceback = str(failure.get("traceback", ""))
-    error.args = (error.message,)
+    error._args = str(failure.get("args", ""))
+    error.args = tuple(json.loads(error._args)) if error._args else (error.message,)
+    if isinstance(error, OSError) and len(error.args) == 2 and isinstance(error.args[0], int):
+        error.errno, error.strerror = error.args
     error.call = str(failure.get("call") or where.get("id") or "")
     error.path = str(failure.get("path") or where.get("path") or "")
-    error.node, error.commit = str(where.get("node") or ""), str(where.get("commit") or "")
-    error.attempt = int(where.get("attempts") or 0)
+    error.node, error.commit = (str(failure.get(name) or where.get(name) or "") for name in ("node", "commit"))
+    error.attempt = int(failure.get("attempt") or where.get("attempts") or 0)
     if error.traceback or error.path:
         place = f"part {error.path} of the workflow, call {error.call}\n" if error.path else ""
         error.__cause__ = RemoteTraceback(place + (error.traceback or f"{kind}: {error.message}"))

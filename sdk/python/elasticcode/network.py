@@ -91,6 +91,12 @@ class Plug(Declared):
     kind = "plug"
 
 
+def declare(*objects: Declared) -> None:
+    """Declares objects, in whatever order they are given: each after those that it may name."""
+    for one in sorted(objects, key=lambda one: ("queue", "processor", "socket", "plug").index(one.kind)):
+        one.declare()
+
+
 def _plain(value: Any) -> Any:
     """A value as JSON has it: what is declared, and a socket, stand by their names."""
     return value.name if isinstance(value, (Declared, Socket)) else value

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import threading
 import time
-from collections.abc import Generator, Iterator, Mapping
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+from collections.abc import AsyncIterator, Generator, Iterator, Mapping
+from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, cast
 
-from . import _values, _wire
-from .errors import FlowError, Timeout, remote_error
+from . import _notebook, _values, _wire
+from ._members import Members
+from .errors import FlowError, Gone, NotFound, Timeout, remote_error
 
 if TYPE_CHECKING:
     from ._batch import Batch
@@ -17,6 +19,20 @@ if TYPE_CHECKING:
 R = TypeVar("R")
 _ENDS = ("finished", "failed", "cancelled", "expired")
 _settling = threading.Lock()  # one for all: each is held for a moment, and there may be millions of results
+
+
+class Progress(NamedTuple):
+    """How far a call is. total is 0 while nobody knows it."""
+
+    done: int
+    total: int
+
+
+class _Text(str):
+    """A text that a prompt and a notebook show as it is printed."""
+
+    def __repr__(self) -> str:
+        return str(self)
 
 
 class _Once:
@@ -73,6 +89,29 @@ class Result(Generic[R]):
         """How the call stands now: queued, running, finished, failed, …"""
         return str((self._call or self._ask("Tasks/GetCall", {"id": self.id})).get("state", ""))
 
+    @property
+    def error(self) -> FlowError | None:
+        """What the call has failed with, without waiting; None: it has a value, or has not ended."""
+        return self.exception() if self.done() else None
+
+    @property
+    def progress(self) -> Progress:
+        """Of a workflow, the steps that have ended and those that are known so far: a map counts as one until it has its list.
+
+        Of a running function, what it last told this_call().progress().
+        """
+        call = self._now() if self._local() else self._ask("Tasks/GetCall", {"id": self.id, "progress": True})
+        told = call.get("progress", {"done": 1, "total": 1} if call.get("state") == "finished" else {})
+        return Progress(int(told.get("done", 0)), int(told.get("total", 0)))
+
+    def _now(self) -> dict[str, Any]:
+        call = self._call or self._ask("Tasks/GetCall", {"id": self.id})
+        self._ended(call)
+        return call
+
+    def _local(self) -> bool:
+        return isinstance(self._network, _wire.Here)
+
     def done(self) -> bool:
         return self._call is not None or self._error is not None or self._durable.is_set() and self.state in _ENDS
 
@@ -91,16 +130,18 @@ class Result(Generic[R]):
         if self._call is not None or self._error is not None:
             return self._error
         until = None if timeout is None else time.monotonic() + timeout
-        left, asked = _wire.TURN, False
+        left, asked, moving = _wire.TURN, False, _notebook.Moving.of(self)
         with _wire.lent_cpu(blocks=True):
             while self._call is None and self._error is None:
                 if until is not None:
                     left = until - time.monotonic()
                     if left <= 0 and asked:
                         raise Timeout(f"call {self._id or 'that is being sent'} has not ended after {timeout:g} s; it goes on")
-                wait, asked = min(_wire.TURN, max(left, 0.001)), True
+                wait, asked = min(_wire.TURN, moving.pause if moving else _wire.TURN, max(left, 0.001)), True
                 if self._durable.wait(wait) and self._error is None:
                     self._fetch(wait)
+                    if moving and self._batch is None:  # no workflow is in a batch
+                        moving.draw()
         return self._error
 
     def _fetch(self, wait: float) -> None:
@@ -181,11 +222,19 @@ class Result(Generic[R]):
         return self.get()
 
     def __iter__(self) -> Iterator[Any]:
-        """The members of a list, in order."""
-        value = self.get()
-        if not isinstance(value, list):
-            raise TypeError(f"call {self._id} gave a {type(value).__name__}, not a list: take it with get()")
-        return iter(value)
+        """The members of a list in order, each as soon as it is there. A workflow's error is raised where the first one is missing."""
+        return (value for _, value in Members(self, ordered=True))
+
+    async def __aiter__(self) -> AsyncIterator[Any]:
+        async for _, value in Members(self, ordered=True):
+            yield value
+
+    def as_completed(self) -> Members:
+        """Pairs of place and value of a list's members as they end, for `for` and `async for`.
+
+        They come early if the workflow ends with a map or a parallel. One that fails gives those that had finished, then raises.
+        """
+        return Members(self, ordered=False)
 
     def cancel(self, reason: str = "") -> str:
         """Cancels the call, and gives the state that was reached: it may have ended before."""
@@ -219,38 +268,42 @@ class Result(Generic[R]):
         """Refuses an event: the part fails with this reason."""
         self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": path, "refuse": True, "reason": reason})
 
-    def rerun(self, start: str = "", *given: Any, same_code: bool = False) -> Result[R]:
+    def rerun(self, start: str | None = None, given: Any = ..., same_code: bool = False) -> Result[R]:
         """Runs a workflow that has ended again, as a new one: from where it failed, or from the part at a path, "root" being all of it.
 
-        What had finished before is taken over. A value is what comes in there, in place of what came in before. It runs
+        What had finished before is taken over. given is what comes in there, in place of what came in before. It runs
         today's code, or with same_code that with which the old one began.
         """
-        request = {"id": self._workflow()["id"], "from": start, "key": _wire.new_key(), "sameCode": same_code}
-        if given:
-            request["data"] = _values.encode(given[0])
+        request = {"id": self._workflow()["id"], "from": start or "", "key": _wire.new_key(), "sameCode": same_code}
+        if given is not ...:
+            request["data"] = _values.encode(given)
         return Result(str(self._ask("Workflows/Rerun", request)["id"]), network=self._network)
 
-    def logs(self) -> str:
-        """What the function has printed."""
-        attempts = self._ask("Tasks/Logs", {"id": self.id}).get("logs", ())
-        return "".join(str(attempt.get("text", "")) for attempt in attempts)
+    def tree(self, path: str = "") -> str:
+        """The workflow's tree with what has become of each part, as `flowcli workflow show` prints it; or the part at a path."""
+        return _Text("\n".join(self._ask("Workflows/Get", {"id": self._workflow()["id"], "path": path})["lines"]))
+
+    def logs(self, path: str = "") -> str:
+        """What the function has printed; of a workflow, what its steps have, or those at a path, each line behind the step's path."""
+        answer = self._ask("Tasks/Logs", {"id": self.id})
+        call, texts = answer.get("call", {}), [_printed(answer)]
+        if call.get("isWorkflow") or call.get("workflow"):
+            for step in self._ask("Workflows/Get", {"id": call.get("workflow") or self.id, "path": path, "steps": True}).get("steps", ()):
+                with contextlib.suppress(Gone, NotFound):  # retention has dropped it meanwhile
+                    place = f"[{step['path']}] " if step.get("path") else ""
+                    texts += [place + line + "\n" for line in _printed(self._ask("Tasks/Logs", {"id": step["call"]})).splitlines()]
+        return "".join(texts)
 
     def _repr_html_(self) -> str:
-        """What a notebook shows: how the call stands now, and its value or its error once there is one."""
-        from html import escape
-
-        if not self._durable.is_set() or not self._id:
-            return f"<pre>{escape(repr(self))}</pre>"
-        if self._call is None:
-            now = self._ask("Tasks/GetCall", {"id": self._id})
-            self._ended(now)
-            if self._call is None:  # of a workflow it says how many steps have ended
-                return f"<pre>{escape(self._id)}: {escape(str(now.get('state')))} {escape(str(now.get('waiting', '')))}</pre>"
-        value = str(self._call.get("result", "null")) if self._error is None else f"{self._error.__class__.__name__}: {self._error}"
-        return f"<pre>{escape(self._id)}: {escape(str(self._call['state']))}\n{escape(value[:10_000])}</pre>"
+        self._durable.wait(1.0)  # a cell that ends with submit() is shown before its call is durable
+        return _notebook.html(self)
 
     def __repr__(self) -> str:
         if self._error is not None and not self._id:
             return f"<Result: not sent: {self._error}>"
         stands = self._call["state"] if self._call else "sent" if self._id else "being sent"
         return f"<Result {self._id or '…'}: {stands}>"
+
+
+def _printed(answer: Mapping[str, Any]) -> str:
+    return "".join(str(attempt.get("text", "")) for attempt in answer.get("logs", ()))

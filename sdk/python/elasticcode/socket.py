@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import collections
 import copy
 import itertools
+import queue
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
-from . import _batch, _values
+from . import _batch, _values, _wire
 from .errors import Refused
 from .result import Result
 from .tree import Sockets, Tree
@@ -25,6 +25,13 @@ R = TypeVar("R")
 def _type_name(kind: type[BaseException]) -> str:
     """The name of a class of exceptions as failures bear it."""
     return kind.__qualname__ if kind.__module__ == "builtins" else f"{kind.__module__}.{kind.__qualname__}"
+
+
+def _next(due: queue.SimpleQueue[Result[Any]]) -> Result[Any]:
+    if not due.empty():
+        return due.get()
+    with _wire.lent_cpu(blocks=True):
+        return due.get()
 
 
 class Socket(Sockets, Generic[P, R]):
@@ -89,24 +96,28 @@ class Socket(Sockets, Generic[P, R]):
         other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
         return other
 
-    def stream(self, over: Iterable[Any], *, concurrency: int = 1024, errors: str = "stop") -> Iterator[Any]:
-        """Calls the function with each element, so many at a time, and gives the values in order.
+    def stream(self, over: Iterable[Any], *, concurrency: int = 1024, ordered: bool = True, errors: str = "stop") -> Iterator[Any]:
+        """Calls the function with each element, so many at a time, and gives the values in order, or with ordered=False as they end.
 
         The input may be endless: no more is taken of it than is under way. With errors="collect" a failure is given in the
         place of its value; else it is raised there, and what is under way goes on.
         """
         if errors not in ("stop", "collect") or concurrency < 1:
             raise Refused("errors is stop or collect, and concurrency at least 1")
-        under_way: collections.deque[Result[Any]] = collections.deque()
+        due: queue.SimpleQueue[Result[Any]] = queue.SimpleQueue()
         rest, step = iter(over), max(1, concurrency // 4)
-        more = True
+        more, under_way = True, 0
         while more or under_way:
-            while more and len(under_way) <= concurrency - step:  # a quarter at a time, so that they go together
+            while more and under_way <= concurrency - step:  # a quarter at a time, so that they go together
                 elements = list(itertools.islice(rest, step))
-                if more := bool(elements):
-                    under_way.extend(self._submit_all(elements))
+                more, under_way = bool(elements), under_way + len(elements)
+                for sent in self._submit_all(elements) if more else ():
+                    if ordered:
+                        due.put(sent)
+                    else:
+                        sent.add_done_callback(due.put)
             if under_way:
-                result = under_way.popleft()
+                result, under_way = _next(due), under_way - 1
                 error = result.exception()
                 if error is None:
                     yield result.get()
@@ -149,6 +160,8 @@ class Socket(Sockets, Generic[P, R]):
         run that failed; with "collect" it gives {"value": …} or {"error": …} for each.
         """
         fields: dict[str, Any] = {"map": self.name, **self._policy}
+        if "priority" in self._options:
+            fields["priority"] = self._options["priority"]
         if over is not None:
             fields["over"] = list(over)
         if concurrency is not None:

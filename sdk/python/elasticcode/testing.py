@@ -5,6 +5,8 @@
 
 Values pass through JSON both ways, as between machines. A step that fails is not tried again, sleeping takes no time, and
 events are answered by the argument events: {"approved": True, "paid": testing.Refusal("too late")}.
+
+What needs a network (retries, time limits, reruns, logs) is tested on a real one: `with testing.node("files"):`.
 """
 
 from __future__ import annotations
@@ -12,14 +14,22 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import json
 import traceback
 from collections.abc import Iterator, Mapping
+from contextvars import ContextVar
 from typing import Any, Callable
 
 from . import _values, _wire
+from ._node import Node, node
+from .call import _local
 from .errors import NotFound, Refused
+from .tree import Tree
+
+__all__ = ["Local", "Node", "Refusal", "local", "node"]
 
 _NOTHING: Any = object()  # nothing comes in: not even null
+_TOLD = 10  # failed members that the error of a list names
 
 
 class Refusal(str):
@@ -36,6 +46,10 @@ class _Failed(Exception):
         text = "".join(traceback.format_exception(type(error), error, error.__traceback__)) if error else ""
         self.failure = {"type": kind, "message": message, "traceback": text, "call": "", "path": path}
         self.bases = [_name(c) for c in type(error).__mro__[1:-1]] if error else []
+        self.arguments = ""
+        with contextlib.suppress(TypeError, ValueError):
+            self.arguments = json.dumps(error.args, allow_nan=False) if error else ""
+        self.members: list[tuple[int, Any]] = []  # of the result: those that had finished
 
 
 def _name(cls: type) -> str:
@@ -48,31 +62,49 @@ class Local(_wire.Here):
     def __init__(self, functions: Mapping[str, Callable[..., Any]], events: Mapping[str, Any]) -> None:
         super().__init__()
         self.functions, self.events = functions, events
+        self._run: ContextVar[dict[str, str]] = ContextVar("run")  # what the steps of the present call have in common
 
     def call(self, request: Mapping[str, Any]) -> dict[str, Any]:
         answer: dict[str, Any] = {"id": _wire.new_key(), "attempts": 1}
+        run = self._run.set({"FLOW_TRACKING": answer["id"], "FLOW_ATTEMPT": "1", "flowparent": answer["id"] if "workflow" in request else ""})
         try:
             if "workflow" in request:
                 given = _values.decode(request["data"]) if "data" in request else _NOTHING
-                value = self._part(_values.decode(request["workflow"]), "", given)
+                value = self._workflow(request["workflow"], given)
             else:
                 value = self._step(request["socket"], *_arguments(request), "")
             return {**answer, "state": "finished", "result": _values.encode(value, "the result")}
         except _Failed as failed:
-            return {**answer, "state": "failed", "error": {**failed.failure, "bases": failed.bases}}
+            return {**answer, "state": "failed", "error": {**failed.failure, "bases": failed.bases, "args": failed.arguments}, "members": failed.members}
         except _Never as never:
             raise Refused(f"the workflow waits for the event {never}, which testing.local(…, events=…) does not answer") from None
+        finally:
+            self._run.reset(run)
+
+    def _workflow(self, document: str, given: Any) -> Any:
+        root = _values.decode(document)
+        try:
+            return self._part(root, "", given)
+        except _Failed as failed:
+            if isinstance(root, dict) and "on_error" in root:
+                with contextlib.suppress(_Failed, _Never):  # nobody waits for it, and it changes nothing
+                    self._part(root["on_error"], "", failed.failure)
+            raise
 
     def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
         if socket not in self.functions:
             raise NotFound(f"there is no socket {socket}; there are: {', '.join(sorted(self.functions))}")
+        running = _local.set({**self._run.get(), "FLOW_CALL": _wire.new_key(), "FLOW_SOCKET": socket, "path": path})
         try:
             value = self.functions[socket](*args, **named)
             if inspect.iscoroutine(value):
                 value = asyncio.run(value)
-            return _values.decode(_values.encode(value, "the result"))
+            text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
         except Exception as error:
             raise _Failed(_name(type(error)), str(error), path, error) from None
+        finally:
+            _local.reset(running)
+        return self._workflow(text, _NOTHING) if isinstance(value, Tree) else _values.decode(text)
 
     def _part(self, part: Any, path: str, given: Any) -> Any:
         part = {"run": part} if isinstance(part, str) else part
@@ -104,12 +136,14 @@ class Local(_wire.Here):
             return self._event(part, path, None if given is _NOTHING else given)
         if "pipeline" in part:
             for i, member in enumerate(part["pipeline"]):
-                given = self._part(member, _at(path, i), given)
+                with _result_unless(i < len(part["pipeline"]) - 1):
+                    given = self._part(member, _at(path, i), given)
             return None if given is _NOTHING else given
         if "parallel" in part:
             return self._list(part, path, [(member, given) for member in part["parallel"]])
         if "funnel" in part:
-            values = self._list(part, path, [(member, given) for member in part["funnel"]])
+            with _result_unless("target" in part):
+                values = self._list(part, path, [(member, given) for member in part["funnel"]])
             return self._part(part["target"], _at(path, "target"), values) if "target" in part else values
         if "segment" in part:
             tuples, size = part["tuples"], part["size"]
@@ -134,22 +168,39 @@ class Local(_wire.Here):
 
     def _list(self, part: dict[str, Any], path: str, members: list[tuple[Any, Any]]) -> list[Any]:
         way, values, reasons, never = part.get("errors", "stop"), [], [], None
+        finished: list[tuple[int, Any]] = []
         for i, (member, given) in enumerate(members):
             try:
                 value = self._part(member, _at(path, i), given)
                 values.append({"value": value} if way == "collect" else value)
+                finished.append((i, values[-1]))
             except _Never as waits:  # another one may fail the list meanwhile
                 never = waits
             except _Failed as failed:
                 if way == "stop":
+                    failed.members = finished
                     raise
                 values.append({"error": failed.failure})
                 reasons.append(f"member {i} ({failed.failure['type']}: {failed.failure['message']})")
         if never is not None:
             raise never
         if reasons and way == "finish":
-            raise _Failed("members_failed", f"{len(reasons)} of {len(members)} members failed: {'; '.join(reasons)}", path)
+            told = "; ".join(reasons if len(reasons) <= _TOLD else [*reasons[:_TOLD], "…"])
+            whole = _Failed("members_failed", f"{len(reasons)} of {len(members)} members failed: {told}", path)
+            whole.members = finished
+            raise whole
         return values
+
+
+@contextlib.contextmanager
+def _result_unless(followed: bool) -> Iterator[None]:
+    """The members of a list that another part follows are not those of the workflow's result."""
+    try:
+        yield
+    except _Failed as failed:
+        if followed:
+            failed.members = []
+        raise
 
 
 def _arguments(request: Mapping[str, Any]) -> tuple[list[Any], dict[str, Any]]:

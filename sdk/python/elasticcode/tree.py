@@ -7,7 +7,7 @@ its result is the list of theirs in declared order.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Generic, TypeVar
 
 from . import _batch, _values
@@ -66,6 +66,10 @@ class Tree(Generic[R]):
 
     __call__ = submit
 
+    def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
+        """Does this tree for each element, as Socket.map does one call."""
+        return Tree({"map": self.document, **({} if over is None else {"over": list(over)}), **_of_list(concurrency, errors)})
+
     def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[R]:
         """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end."""
         return Tree({**self.document, **_options(name, timeout, or_else, on_error)})
@@ -93,6 +97,10 @@ def _options(name: str, timeout: float | str | None, or_else: Part | None, on_er
     return made
 
 
+def _of_list(concurrency: int | None, errors: str | None) -> dict[str, Any]:
+    return {name: value for name, value in (("concurrency", concurrency), ("errors", errors)) if value is not None}
+
+
 def pipeline(parts: Sequence[Part], *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[Any]:
     """Gives each part the result of the one before. or_else does its work if it fails; on_error is told of a failure."""
     return Tree({"pipeline": [document(p) for p in parts], **_options(name, timeout, or_else, on_error)})
@@ -109,12 +117,7 @@ def parallel(
     on_error: Part | None = None,
 ) -> Tree[list[Any]]:
     """Does all members at once. errors is stop (the first failure fails the list), finish or collect."""
-    fields: dict[str, Any] = {"parallel": [document(m) for m in members], **_options(name, timeout, or_else, on_error)}
-    if concurrency is not None:
-        fields["concurrency"] = concurrency
-    if errors is not None:
-        fields["errors"] = errors
-    return Tree(fields)
+    return Tree({"parallel": [document(m) for m in members], **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})
 
 
 def funnel(
@@ -122,12 +125,14 @@ def funnel(
     target: Part | None = None,
     *,
     name: str = "",
+    concurrency: int | None = None,
+    errors: str | None = None,
     timeout: float | str | None = None,
     or_else: Part | None = None,
     on_error: Part | None = None,
 ) -> Tree[Any]:
     """Does all members at once, and gives the list of their results to the target."""
-    fields: dict[str, Any] = {"funnel": [document(m) for m in members], **_options(name, timeout, or_else, on_error)}
+    fields: dict[str, Any] = {"funnel": [document(m) for m in members], **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)}
     if target is not None:
         fields["target"] = document(target)
     return Tree(fields)
@@ -146,6 +151,24 @@ def event(name: str, *, gives: str | None = None, timeout: float | str | None = 
     return Tree(fields)
 
 
-def segment(socket: Part, tuples: Sequence[Sequence[Any]], size: int) -> Tree[list[list[Any]]]:
-    """Calls a socket with each tuple of arguments: size of them one after the other, all such groups at once."""
-    return Tree({"segment": document(socket)["run"], "tuples": [list(t) for t in tuples], "size": size})
+def segment(
+    socket: Part,
+    tuples: Iterable[Sequence[Any]],
+    size: int,
+    *,
+    name: str = "",
+    concurrency: int | None = None,
+    errors: str | None = None,
+    timeout: float | str | None = None,
+    or_else: Part | None = None,
+    on_error: Part | None = None,
+) -> Tree[list[list[Any]]]:
+    """Calls a socket with each tuple of arguments: size of them one after the other, all such groups at once.
+
+    Its members are the groups: concurrency and errors are about them.
+    """
+    step = {field: value for field, value in document(socket).items() if field != "input"}
+    if "run" not in step:
+        raise Refused(f"a segment calls one socket, and {socket!r} is more than a step")
+    arguments = [[t] if isinstance(t, str) or not isinstance(t, Iterable) else list(t) for t in tuples]  # ("a") is a text, and no tuple
+    return Tree({"segment": step.pop("run"), **step, "tuples": arguments, "size": size, **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})

@@ -76,6 +76,21 @@ class Trees(unittest.TestCase):
         for name, tree in built.items():
             self.assertEqual(tree.document, cases[name], name)
 
+    def test_a_segment_keeps_what_its_step_says(self):
+        built = segment(Socket("add_two").options(retries=1).step(10), [1, (2,), [3]], 2)
+        self.assertIn(built.document, [case["tree"] for case in GOLDEN["cases"]])
+
+    def test_functions_find_what_they_find_in_a_network(self):
+        told = []
+        functions = {**FUNCTIONS, "where": lambda: this_call().path, "answers": lambda: Socket("emit_one").step(7), "tell": told.append}
+        with testing.local(functions):
+            self.assertEqual(parallel([Socket("answers"), Socket("where")]).run(), [7, "1"])
+            sent = parallel([Socket("emit_one"), Socket("fail")], on_error=Socket("tell")).submit("no")
+            members = sent.as_completed()
+            self.assertEqual((next(members), [why["path"] for why in told]), ((0, "no"), ["1"]))
+            self.assertRaises(ValueError, next, members)
+            self.assertRaisesRegex(Refused, "testing.node can", sent.rerun)
+
     def test_what_is_no_part_says_so(self):
         with testing.local(FUNCTIONS), self.assertRaisesRegex(Refused, r"socket.step\(…\)"):
             pipeline([Socket("do_something")("ran already")])

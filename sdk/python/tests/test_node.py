@@ -1,6 +1,8 @@
-"""The package against a real node, on loopback: FLOW_BIN names the folder with node and flowcli."""
+"""The package against a real node, on loopback: FLOW_BIN names the folder with node and flowcli, FLOW_TEST_PORT a port."""
 
 import asyncio
+import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -12,13 +14,14 @@ import unittest
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "sdk/python"), str(Path(__file__).parent)]
 
 from test_local import plain  # noqa: E402
 
-from elasticcode import Cancelled, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, connect, event, pipeline  # noqa: E402
+from elasticcode import Cancelled, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, connect, event, parallel, pipeline, testing  # noqa: E402
 from pyfi.client import api  # noqa: E402
 from pyfi.client.decorators import ProcessorBase, plug, processor, socket  # noqa: E402
 
@@ -31,6 +34,25 @@ SENDS = """from elasticcode import Socket
 def send(n):
     for i in range(n):
         Socket("pyfi.processors.sample.emit_two").submit(i)
+"""
+
+STORE = """from dataclasses import dataclass
+from elasticcode import task
+
+@dataclass
+class Order:
+    count: int
+
+def price(thing):
+    print(thing)
+    return {"pen": 3}[thing]
+
+def plain(order: Order):
+    return order.count
+
+@task(convert=True, retries=1)
+def converted(order: Order):
+    return order.count
 """
 
 
@@ -66,20 +88,70 @@ class Node(unittest.TestCase):
         (repository / "sends.py").write_text(SENDS)
         for command in (["init", "-q", "-b", "main"], ["add", "."], ["-c", "user.name=a", "-c", "user.email=a@localhost", "commit", "-qm", "first"]):
             subprocess.run(["git", *command], cwd=repository, check=True)
+        (repository / "store.py").write_text(STORE)  # which is not committed
+        undo = contextlib.ExitStack()
+        cls.addClassCleanup(undo.close)
         # Below this directory neither the node nor this process finds, or changes, what the user has.
-        kept = {name: os.environ.get(name) for name in ("HOME", "XDG_RUNTIME_DIR", "XDG_DATA_HOME", "FLOW_API")}
-        cls.addClassCleanup(lambda: os.environ.update({n: v for n, v in kept.items() if v is not None}))
-        os.environ.update(HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory))
+        undo.enter_context(mock.patch.dict(os.environ, HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory), FLOW_BIN=str(BIN)))
         os.environ.pop("FLOW_API", None)
-        node = subprocess.Popen([str(BIN / "node"), "--data", str(directory / "node")], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        cls.addClassCleanup(node.stdout.close)
-        cls.addClassCleanup(node.wait, 60)
-        cls.addClassCleanup(node.terminate)
-        if not any("API on" in line for line in iter(node.stdout.readline, "")):
-            raise AssertionError("the node ended before it was there")
+        node = undo.enter_context(testing.node("store", directory=repository, port=int(os.environ.get("FLOW_TEST_PORT", 0))))
+        shutil.copytree(node.directory / "run", directory / "elasticflow", copy_function=os.link, dirs_exist_ok=True)  # a hard link shares its lock
         cls.network = connect()  # as flowcli finds it
         cls.repository = repository.as_uri()
-        subprocess.run([str(BIN / "flowcli"), "spawn", "-g", repository.as_uri(), "-m", "pyfi.processors.sample"], check=True, capture_output=True)
+        node.flowcli("spawn", "-g", cls.repository, "-m", "pyfi.processors.sample")
+
+    def test_members_come_as_they_end(self):
+        sent = parallel([event("first"), sample("emit_one"), event("last")]).submit("x")
+        early, in_order = sent.as_completed(), iter(sent)
+        self.assertEqual(next(early), (1, "x"))
+        self.assertEqual((sent.progress, sent.error), ((1, 3), None))
+        self.assertRegex(sent.tree(), "event first  waits for an answer.*\n├ 1 .*emit_one  finished")
+        self.assertIn("event last", sent._repr_html_())
+        sent.answer("first")
+        self.assertEqual([next(in_order), next(in_order), next(early)], ["x", "x", (0, "x")])
+        sent.answer("last")
+        self.assertEqual((list(early), list(in_order), sent.progress), ([(2, "x")], ["x"], (3, 3)))
+
+    def test_members_are_as_the_list_has_them(self):
+        sent = parallel([sample("fail").step("no"), sample("large").step(400_000), event("last")], errors="collect").submit()
+        early = list(itertools.islice(sent, 2))
+        sent.answer("last")
+        self.assertEqual(early, sent.get(60)[:2])
+
+    def test_a_list_that_failed_gives_what_had_finished(self):
+        sent, got = Socket("store.price").map(["pen", "ink", "pen"], errors="finish").submit(), []
+        self.assertEqual(str(sent.exception(60)), "1 of 3 members failed: member 1 (KeyError: 'ink')")
+        with self.assertRaises(RemoteError):
+            got.extend(sent.as_completed())
+        self.assertEqual(got, [(0, 3), (2, 3)])
+        self.assertEqual((sent.logs(), sent.logs("1")), ("[0] pen\n[1] ink\n[2] pen\n", "[1] ink\n"))
+        self.assertEqual(sent.rerun("1", given="pen").get(60), [3, 3, 3])
+
+    def test_coroutines_go_through_members(self):
+        async def both(sent):
+            return [value async for value in sent], sorted([pair async for pair in sent.as_completed()])
+
+        self.assertEqual(asyncio.run(both(sample("emit_one").map("ab").submit())), (["a", "b"], [(0, "a"), (1, "b")]))
+
+    def test_a_coroutine_hears_that_there_is_no_such_call(self):
+        async def wait(id):
+            await asyncio.wait_for(Result(id), 60)
+
+        with self.assertRaises(NotFound):
+            asyncio.run(wait(sample("emit_one").submit(1).id[:-8] + "0" * 8))
+
+    def test_a_stream_may_leave_the_order(self):
+        self.assertCountEqual(sample("emit_one").stream(range(200), concurrency=16, ordered=False), range(200))
+
+    def test_the_error_of_a_workflow_is_that_of_its_step(self):
+        error = pipeline([Socket("store.price")]).map(["ink"]).submit().exception(60)
+        own = Result(error.call).exception(60)
+        self.assertEqual((error.args, error.path, error.attempt, error.node, error.commit), (("ink",), "0.0", 1, own.node, own.commit))
+
+    def test_arguments_are_converted_where_a_function_asks(self):
+        self.assertEqual(Socket("store.converted")({"count": 2}), 2)
+        with self.assertRaisesRegex(AttributeError, r"argument order arrives as plain JSON, and @task\(convert=True\)"):
+            Socket("store.plain")({"count": 2})
 
     def test_values_arrive_as_they_left(self):
         for value in (2**63 + 1, 1, 1.0, "ü\u2028", None, [], [[1], {}], {"a": [None]}, True):
@@ -268,8 +340,17 @@ class Installed(unittest.TestCase):
         with tempfile.TemporaryDirectory() as directory:
             subprocess.run([sys.executable, "-m", "venv", directory], check=True)
             python = str(Path(directory, "bin/python"))
-            subprocess.run([python, "-m", "pip", "install", "-q", "--no-index", "--disable-pip-version-check", str(ROOT / "sdk/python")], check=True, capture_output=True)
-            subprocess.run([python, "-c", "import elasticcode; print(elasticcode.Socket('a.b'))"], cwd=directory, check=True, capture_output=True)
+            subprocess.run(
+                [python, "-m", "pip", "install", "-q", "--no-index", "--disable-pip-version-check", str(ROOT / "sdk/python"), str(ROOT / "sdk/pyfi")],
+                check=True,
+                capture_output=True,
+            )
+            subprocess.run(
+                [python, "-c", "import importlib.metadata as m, pyfi.client.api; assert m.requires('elasticcode-pyfi') == ['elasticcode==' + m.version('elasticcode')]"],
+                cwd=directory,
+                check=True,
+                capture_output=True,
+            )
 
 
 if __name__ == "__main__":

@@ -1,0 +1,97 @@
+"""@task(convert=True): arguments become what their annotations say."""
+
+from __future__ import annotations
+
+import dataclasses
+import datetime
+import functools
+import inspect
+import types
+import typing
+from collections import abc
+from decimal import Decimal
+from enum import Enum
+from pathlib import PurePath
+from typing import Any, Callable
+from uuid import UUID
+
+_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
+# Annotations are read at the first call, when the module has defined all that they name.
+_hints = functools.lru_cache(maxsize=1024)(typing.get_type_hints)
+
+
+def converting(function: Callable[..., Any]) -> Callable[..., Any]:
+    signature = inspect.signature(function)
+
+    def call(*args: Any, **named: Any) -> Any:
+        bound, hints = signature.bind(*args, **named), _hints(function)
+        for name, value in bound.arguments.items():
+            kind, hint = signature.parameters[name].kind, hints.get(name)
+            if kind is inspect.Parameter.VAR_POSITIONAL:
+                hint = types.GenericAlias(list, (hint,))
+                value = list(value)
+            elif kind is inspect.Parameter.VAR_KEYWORD:
+                hint = types.GenericAlias(dict, (str, hint))
+            if value != {} or name not in ("plugs", "output"):  # the worker reads these very dicts afterwards
+                bound.arguments[name] = convert(value, hint, name)
+        return function(*bound.args, **bound.kwargs)
+
+    async def wait(*args: Any, **named: Any) -> Any:
+        return await call(*args, **named)
+
+    return functools.wraps(function)(wait if inspect.iscoroutinefunction(function) else call)
+
+
+def convert(value: Any, hint: Any, place: str) -> Any:
+    """Makes of a JSON value what an annotation names. A value of any other annotation stays as it is."""
+    origin, inner = typing.get_origin(hint), typing.get_args(hint)
+    if origin in _UNIONS:
+        return _first_that_fits(value, inner, place)
+    if origin is tuple and isinstance(value, list) and len(inner) == len(value) and ... not in inner:
+        return tuple(convert(v, inner[i], f"{place}[{i}]") for i, v in enumerate(value))
+    if inner and isinstance(value, list) and (origin in (list, set, frozenset, abc.Sequence, abc.Iterable) or origin is tuple and ... in inner):
+        members = [convert(v, inner[0], f"{place}[{i}]") for i, v in enumerate(value)]
+        return origin(members) if origin in (set, frozenset, tuple) else members
+    if inner and isinstance(value, dict) and origin in (dict, abc.Mapping):
+        return {key: convert(v, inner[1], f"{place}[{key!r}]") for key, v in value.items()}
+    if origin is not None or not isinstance(hint, type) or hint in type(value).__mro__:
+        return value
+    if dataclasses.is_dataclass(hint) and isinstance(value, dict):
+        value = {name: convert(v, _hints(hint).get(name), f"{place}.{name}") for name, v in value.items()}
+    try:
+        return _instance(hint, value)
+    except (TypeError, ValueError, ArithmeticError) as error:
+        raise ValueError(f"argument {place} is no {hint.__name__}: {error}") from None
+
+
+def _first_that_fits(value: Any, hints: tuple[Any, ...], place: str) -> Any:
+    if type(value) in hints:
+        return value
+    misfits = []
+    for hint in hints:
+        try:
+            if (made := convert(value, hint, place)) is not value:
+                return made
+        except ValueError as error:
+            misfits.append(str(error))
+    if misfits:
+        raise ValueError("; ".join(misfits))
+    return value
+
+
+def _instance(cls: Any, value: Any) -> Any:
+    validate = getattr(cls, "model_validate", None) or getattr(cls, "parse_obj", None)  # pydantic 2, and 1
+    if validate is not None:
+        return validate(value)
+    if hasattr(cls, "__dataclass_fields__"):
+        if not isinstance(value, dict):
+            raise TypeError(f"it needs an object of its fields, and got {type(value).__name__}")
+        computed = {field.name for field in dataclasses.fields(cls) if not field.init}
+        return cls(**{name: v for name, v in value.items() if name not in computed})
+    if issubclass(cls, (datetime.date, datetime.time)):
+        return cls.fromisoformat(str(value).replace("Z", "+00:00"))  # before Python 3.11 it reads no Z
+    if issubclass(cls, datetime.timedelta):
+        return cls(seconds=value)
+    if issubclass(cls, (Decimal, UUID)):
+        return cls(str(value))
+    return cls(value) if issubclass(cls, (Enum, PurePath)) else value

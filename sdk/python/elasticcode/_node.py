@@ -1,0 +1,113 @@
+"""A real node for tests, in a temporary directory."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from . import _wire
+from .errors import FlowError, NotFound, Unreachable
+
+_PATIENCE = 60.0  # seconds for a node to start, and to stop
+
+
+class Node:
+    """A network of one node, which Socket and Result use for as long as it runs."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory, self.address = directory, ""
+        # FLOW_JOIN or FLOW_TOKEN of the user's own network must not count here, nor GIT_INDEX_FILE of a hook that runs the tests.
+        self._environment = {name: value for name, value in os.environ.items() if not name.startswith(("FLOW_", "GIT_DIR", "GIT_INDEX", "GIT_WORK"))}
+
+    def flowcli(self, *arguments: str) -> str:
+        """Runs a command on this node, and gives what it printed. One that fails raises FlowError."""
+        return self._run(_program("flowcli"), *arguments)
+
+    def spawn(self, module: str, *options: str, directory: str | os.PathLike[str] = ".") -> None:
+        """Serves the functions of a module as they are in a directory, committed or not. options are those of `flowcli spawn`."""
+        source, store = Path(directory).resolve(), self.directory / "code" / module
+        store.mkdir(parents=True, exist_ok=True)
+        settings = ("user.name=test", "user.email=test@localhost", "commit.gpgSign=false", f"core.hooksPath={os.devnull}")
+        git = ["git", "-C", str(source), f"--git-dir={store / '.git'}", f"--work-tree={source}", *(word for s in settings for word in ("-c", s))]
+        environments = [f"/{found.parent.name}" for found in source.glob("*/pyvenv.cfg")]
+        self._run(*git, "init", "--quiet", "--initial-branch=main")
+        (store / "ignored").write_text("\n".join(["__pycache__", "node_modules", self.directory.name, *environments]), "utf-8")
+        self._run(*git, "-c", f"core.excludesFile={store / 'ignored'}", "add", "--all")
+        self._run(*git, "commit", "--quiet", "--allow-empty", "--message=test")
+        self.flowcli("spawn", "--gitrepo", store.as_uri(), "--module", module, "--prune", *options)
+
+    def _run(self, *command: str) -> str:
+        done = subprocess.run(command, env={**self._environment, "FLOW_API": self.address}, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
+        if done.returncode != 0:
+            raise FlowError(f"{Path(command[0]).name} ended with code {done.returncode}: {done.stderr.strip()}")
+        return done.stdout
+
+
+@contextlib.contextmanager
+def node(*modules: str, directory: str | os.PathLike[str] = ".", port: int | None = None) -> Iterator[Node]:
+    """Runs a real node that serves these modules of a directory, and removes all of it afterwards.
+
+    It needs flow-node and flowcli in PATH, or in the folder that FLOW_BIN names. The node listens on loopback, at
+    port and the two behind it (by default at free ones), and joins no other.
+    """
+    with tempfile.TemporaryDirectory(prefix="elasticcode-") as temporary, contextlib.ExitStack() as undo:
+        made, log = Node(Path(temporary)), Path(temporary, "node.log")
+        command = [_program("flow-node"), f"--data={temporary}/data", f"--runtime={temporary}/run", f"--port={port or _free_ports()}", "--stop-grace=1ms"]
+        with log.open("wb") as output:
+            process = subprocess.Popen(command, env=made._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        undo.callback(_stop, process)
+        made.address = _address(process, log)
+        network = _wire.Network(made.address, anonymous=True)
+        undo.callback(network.close)
+        undo.callback(_wire.use, _wire.use(network))
+        for module in modules:
+            made.spawn(module, directory=directory)
+        yield made
+
+
+def _program(name: str) -> str:
+    folder = os.environ.get("FLOW_BIN") or None
+    found = shutil.which(name, path=folder)
+    if found is None and folder and name == "flow-node":
+        found = shutil.which("node", path=folder)  # as `make build` names it; in PATH that is Node.js
+    if found is None:
+        raise NotFound(f"there is no {name} in {folder or 'PATH'}: `make install` puts it into PATH, or FLOW_BIN names its folder")
+    return os.path.abspath(found)
+
+
+def _free_ports() -> int:
+    """The first of three free ports in a row. The default ones are left to the user's own node."""
+    for _ in range(100):
+        with contextlib.ExitStack() as held, contextlib.suppress(OSError, OverflowError):
+            first: int = held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+            for port in (first + 1, first + 2):
+                held.enter_context(socket.create_server(("127.0.0.1", port)))
+            return first
+    raise Unreachable("no three ports in a row are free on 127.0.0.1")
+
+
+def _address(process: subprocess.Popen[bytes], log: Path) -> str:
+    """Waits until a node says where it serves."""
+    until = time.monotonic() + _PATIENCE
+    while process.poll() is None and time.monotonic() < until:
+        if said := re.search(r"API on (\S+),", log.read_text("utf-8", "replace")):
+            return said[1]
+        time.sleep(0.02)
+    raise Unreachable(f"the node did not start: {log.read_text('utf-8', 'replace').strip()}")
+
+
+def _stop(process: subprocess.Popen[bytes]) -> None:
+    process.terminate()
+    try:
+        process.wait(_PATIENCE)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()

@@ -1,0 +1,66 @@
+"""@task(convert=True): what a caller sends arrives as what it was."""
+
+import sys
+import unittest
+from dataclasses import dataclass, field
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from enum import Enum
+from pathlib import Path
+from typing import Any, Optional, Union
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from elasticcode import Socket, task, testing  # noqa: E402
+
+
+class Size(Enum):
+    SMALL = "s"
+
+
+@dataclass
+class Line:
+    price: Decimal
+    size: Size = Size.SMALL
+
+
+@dataclass
+class Order:
+    lines: list[Line]
+    follows: Optional["Order"] = None
+    seen: bool = field(init=False, default=False)
+
+
+def arrives(value, hint):
+    got = []
+
+    @task(convert=True)
+    async def take(it: hint, *more: hint, **named: hint):
+        got.extend([it, *more, *named.values()])
+
+    with testing.local({"take": take}):
+        Socket("take")(value, value, other=value)
+    return got
+
+
+class Convert(unittest.TestCase):
+    def test_values_arrive_as_they_left(self):
+        for value, hint in (
+            (Order([Line(Decimal("1.10"))], Order([])), Order),
+            ({"a": (date(2026, 2, 3), timedelta(seconds=1.5))}, dict[str, tuple[date, timedelta]]),
+            ((Path("a"), Path("b")), tuple[Path, ...]),
+            (datetime(2026, 2, 3, tzinfo=timezone.utc), datetime),
+            (Order([]), Union[Line, Order]),
+            ("2026-02-03", Union[date, str]),
+            (None, Optional[Order]),
+            ({"a": 1}, Any),
+            ("7", int),
+        ):
+            with self.subTest(hint=hint):
+                self.assertEqual(arrives(value, hint), [value] * 3)
+
+    def test_what_does_not_fit_is_named(self):
+        with self.assertRaisesRegex(ValueError, r"^argument it.lines\[0\].size is no Size"):
+            arrives({"lines": [{"price": 1, "size": "xl"}]}, Order)
+        with self.assertRaisesRegex(ValueError, "^argument it is no Order: it needs an object of its fields, and got int"):
+            arrives(5, Order)
