@@ -7,7 +7,7 @@ import { Flow } from "./flow/page";
 import { Call } from "./pages/call";
 import { Calls } from "./pages/calls";
 import { Changes } from "./pages/changes";
-import { Code } from "./pages/code";
+import { Code } from "./code/page";
 import { Dead } from "./pages/dead";
 import { Home } from "./pages/home";
 import { Nodes } from "./pages/nodes";

@@ -1,45 +1,28 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
-import { open } from "./browser.js";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
 import { Network, until } from "./network.js";
+import { stage } from "./stage.js";
 
-const soon = 15_000;
-let browser: Browser;
-before(async () => {
-  browser = await open();
-});
-after(async () => {
-  await browser?.close();
-});
+const { network: filled, visitor } = stage();
 
-/** draw opens the editor of an empty network, with the functions of the module shop in the palette. */
-async function draw(network: Network): Promise<{ page: Page; complaints: string[] }> {
+/** draw opens the editor of an empty network, beside a repository with the module shop. */
+async function draw(network: Network): Promise<Page> {
   await network.start();
   network.commit();
-  const context = await browser.newContext({ viewport: { width: 1500, height: 950 } });
-  context.setDefaultTimeout(soon);
-  const page = await context.newPage();
-  const complaints: string[] = [];
-  page.on("pageerror", (error) => complaints.push(error.message));
-  page.on("console", (message) => message.type() === "error" && complaints.push(message.text()));
-  await page.goto(`${network.url}/ui/flow?mode=edit`);
-  return { page, complaints };
+  const page = await visitor.visit(`${network.url}/ui/flow?mode=edit`);
+  await page.setViewportSize({ width: 1500, height: 950 });
+  await page.getByText("No changes yet").waitFor();
+  return page;
 }
 
-/** billed runs an order through the diamond, and looks at what comes out. */
-async function billed(network: Network): Promise<void> {
-  await network.run("shop.order", "[9007199254740993]");
-  await until("the bill joins price and stock of the order", async () => {
-    const { calls } = await network.ask("Tasks/ListCalls", { socket: "shop.bill", results: true });
-    return calls?.[0]?.result === '{"right":true,"total":9.5}';
-  });
-}
+/** billed finds what came of an order: the bill has joined its price and stock. */
+const billed = (page: Page) => page.getByRole("row", { name: /shop.bill .*\{"right":true,"total":9.5\}/ }).waitFor();
 
 test("a diamond is drawn by mouse, run, taken back, and found again in YAML", async () => {
   const network = new Network();
   try {
-    const { page, complaints } = await draw(network);
+    const page = await draw(network);
     await page.getByLabel("Repository").fill(network.repo);
     await page.getByLabel("Module").fill("shop");
     await page.getByRole("button", { name: "Show its functions" }).click();
@@ -72,7 +55,15 @@ test("a diamond is drawn by mouse, run, taken back, and found again in YAML", as
     await page.getByRole("button", { name: "Review and apply…" }).click();
     await page.getByRole("button", { name: "Apply 10 changes" }).click(); // with the queue that comes along
     await page.getByText("Applied.").waitFor();
-    await billed(network);
+    await until("the boxes stay where they were dropped", async () => (await network.ask("Objects/Topology", { view: "all" })).sockets?.every((socket) => socket.place) ?? false);
+    await page.getByRole("button", { name: "Picture" }).click();
+    await page.locator(".box", { hasText: "shop.order" }).click();
+    await page.getByRole("button", { name: "Run…" }).click();
+    await page.getByLabel(/^Arguments/).fill("[9007199254740993]");
+    await page.getByRole("button", { name: "Send", exact: true }).click();
+    await page.getByRole("tab", { name: "Provenance" }).click();
+    await billed(page);
+    await page.goto(`${network.url}/ui/flow?mode=edit`);
 
     await page.getByRole("button", { name: "YAML…" }).click();
     const yaml = page.locator("dialog textarea");
@@ -85,7 +76,7 @@ test("a diamond is drawn by mouse, run, taken back, and found again in YAML", as
     await page.getByRole("button", { name: "Take it back…" }).click();
     await page.getByRole("button", { name: "Apply 10 changes" }).click();
     await until("the network is empty again", async () => !(await network.ask("Objects/List", { kind: "KIND_SOCKET" })).objects);
-    assert.deepEqual(complaints, []);
+    await visitor.done(page);
   } finally {
     await network.remove();
   }
@@ -94,7 +85,7 @@ test("a diamond is drawn by mouse, run, taken back, and found again in YAML", as
 test("a diamond is drawn by keyboard alone, and run", async () => {
   const network = new Network();
   try {
-    const { page, complaints } = await draw(network);
+    const page = await draw(network);
     const press = (...keys: string[]) => keys.reduce((before, key) => before.then(() => page.keyboard.press(key)), Promise.resolve());
     /** tab goes on to what has a name, as somebody does who hears it. */
     const tab = async (name: RegExp, back = false) => {
@@ -143,9 +134,70 @@ test("a diamond is drawn by keyboard alone, and run", async () => {
     await tab(/Apply 10 changes/);
     await press("Enter");
     await page.getByText("Applied.").waitFor();
-    await billed(network);
-    assert.deepEqual(complaints, []);
+    await tab(/Picture/, true);
+    await press("Enter");
+    await page.getByLabel(/^socket shop.order, 0 wait/).waitFor();
+    for (const name of [/^socket shop.order/, /Run…/]) {
+      await tab(name);
+      await press("Enter");
+    }
+    await press("Control+a", "7", "Tab", "Tab", "Enter");
+    await page.getByRole("tab", { name: "Provenance" }).waitFor();
+    await tab(/Provenance/);
+    await press("Enter");
+    await billed(page);
+    await visitor.done(page);
   } finally {
     await network.remove();
   }
+});
+
+test("a box that is moved stands there for everybody, until the picture is tidied up", async () => {
+  const [mine, theirs] = await Promise.all([visitor.visit(`${filled.url}/ui/flow`), visitor.visit(`${filled.url}/ui/flow`)]);
+  const at = (page: Page, name: string) => page.locator(`.react-flow__node[data-id="${name}"]`).evaluate((box) => box.style.transform);
+  const [before, neighbour] = [await at(mine, "shop.order"), await at(mine, "shop.price")];
+  await mine.locator(".box", { hasText: "shop.order" }).hover();
+  await mine.mouse.down();
+  await mine.mouse.move(200, 180, { steps: 4 });
+  await mine.mouse.up();
+  await until("another browser has it there", async () => (await at(theirs, "shop.order")) !== before);
+  assert.deepEqual([await at(theirs, "shop.order"), await at(theirs, "shop.price")], [await at(mine, "shop.order"), neighbour]);
+  await theirs.getByRole("button", { name: "Tidy up" }).click();
+  await until("no place is kept", async () => !(await filled.ask("Objects/Topology", { view: "all" })).sockets?.some((socket) => socket.place));
+  assert.equal(await at(theirs, "shop.order"), before);
+  await Promise.all([visitor.done(mine), visitor.done(theirs)]);
+});
+
+test("two change one socket: the second sees both versions before hers is applied", async () => {
+  const change = async (retries: string) => {
+    const page = await visitor.visit(`${filled.url}/ui/flow?mode=edit`);
+    await page.locator(".box", { hasText: "shop.price" }).click();
+    await page.getByLabel("Retries").fill(retries);
+    await page.keyboard.press("Enter");
+    return page;
+  };
+  const [first, second] = await Promise.all([change("3"), change("5")]);
+  await first.getByRole("button", { name: "Review and apply…" }).click();
+  await first.getByRole("button", { name: "Apply 1 change" }).click();
+  await first.getByText("Applied.").waitFor();
+  await second.getByRole("button", { name: "Review and apply…" }).click();
+  await second.locator(".conflict", { hasText: "retries 3 → 5" }).waitFor();
+  await second.getByRole("button", { name: "Apply mine" }).click();
+  await second.getByText("Applied.").waitFor();
+  assert.equal((await filled.ask("Objects/Get", { kind: "KIND_SOCKET", name: "shop.price" })).object?.socket?.retries, 5);
+  await Promise.all([visitor.done(first), visitor.done(second)]);
+});
+
+test("what flowcli exports is imported into a new node, which exports the same", async (t) => {
+  const network = new Network();
+  t.after(() => network.remove());
+  const exported = filled.cli("compose", "export");
+  const page = await draw(network);
+  await page.getByRole("button", { name: "YAML…" }).click();
+  await page.getByLabel("Open a file…").setInputFiles({ name: "flow.yaml", mimeType: "text/yaml", buffer: Buffer.from(exported) });
+  await page.getByRole("button", { name: "See what it would change" }).click();
+  await page.getByRole("button", { name: /^Apply \d+ changes/ }).click();
+  await page.getByText("Applied.").waitFor();
+  assert.equal(network.cli("compose", "export"), exported);
+  await visitor.done(page);
 });

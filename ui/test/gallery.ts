@@ -1,50 +1,61 @@
-// Takes a picture of each view into a folder, light and dark, in two sizes, for people who change the UI.
+// Takes a picture of each view and dialog, of a full and of an empty network, light and dark, in two sizes, for people who change the UI.
+// Arguments: a folder, a pattern for the names of views, and one for looks such as 1280-light.
 import { mkdirSync } from "node:fs";
+import type { Page } from "playwright-core";
 import { open } from "./browser.js";
 import { Network } from "./network.js";
+import { showcase } from "./showcase.js";
 
-const [folder = "/tmp/flow-gallery", only = "", url, fast] = process.argv.slice(2);
+const [folder = "../bin/gallery", only = "", looks = ""] = process.argv.slice(2);
 mkdirSync(folder, { recursive: true });
 
-async function shoot(url: string, name: string, views: Record<string, string>, sizes: [number, number][], schemes: ("light" | "dark")[]) {
-  for (const [width, height] of sizes)
-    for (const colorScheme of schemes) {
-      const page = await browser.newPage({ viewport: { width, height }, colorScheme });
-      for (const [view, path] of Object.entries(views)) {
-        if (only && !view.match(only)) continue;
-        await page.goto(`${url}/ui/${path}`);
-        await page.getByText("● live").waitFor().catch(() => {});
-        await new Promise((next) => setTimeout(next, 700));
-        await page.screenshot({ path: `${folder}/${name}${view}-${width}-${colorScheme}.png`, animations: "disabled" });
+type Step = (page: Page) => Promise<unknown>;
+const click = (name: string): Step => (page) => page.getByRole("button", { name, exact: true }).first().click();
+const fill = (label: string, text: string): Step => (page) => page.getByLabel(label).first().fill(text);
+const press = (key: string): Step => (page) => page.keyboard.press(key);
+
+async function shoot(network: Network, prefix: string, views: Record<string, [path: string, ...Step[]]>) {
+  const page = await browser.newPage();
+  for (const [view, [path, ...steps]] of Object.entries(views)) {
+    for (const [width, height] of [[1280, 800], [1920, 1080]] as const) {
+      const schemes = (["light", "dark"] as const).filter((scheme) => `${width}-${scheme}`.match(looks));
+      if (!(prefix + view).match(only) || schemes.length === 0) continue;
+      await page.setViewportSize({ width, height });
+      await page.goto(`${network.url}/ui/${path}`);
+      await page.getByText("● live").waitFor();
+      await page.locator(".coming, .to-come").first().waitFor({ state: "detached" });
+      for (const step of steps) await step(page);
+      await page.waitForTimeout(800); // for the small parts that follow a view's first answer
+      for (const colorScheme of schemes) {
+        await page.emulateMedia({ colorScheme });
+        await page.screenshot({ path: `${folder}/${prefix}${view}-${width}-${colorScheme}.png`, animations: "disabled" });
       }
-      await page.close();
+      await page.evaluate(() => localStorage.clear());
     }
+  }
+  await page.close();
 }
 
-const sizes: [number, number][] = fast ? [[1280, 800]] : [[1280, 800], [1920, 1080]];
-const schemes: ("light" | "dark")[] = fast ? ["light"] : ["light", "dark"];
+const plain = Object.fromEntries(["", "flow", "workflows", "calls", "dead", "code", "queues", "schedules", "sinks", "nodes", "changes"].map((path): [string, [string]] => [path || "home", [path]]));
 const browser = await open();
+const [full, empty] = [new Network("4"), new Network()];
 try {
-  if (url) {
-    const network = { ask: Network.prototype.ask, url } as unknown as Network;
-    const dead = (await network.ask("Tasks/ListDead", { rows: 20 })).letters ?? [];
-    const waiting = (await network.ask("Tasks/ListCalls", { awaiting: true, rows: 1 })).calls?.[0];
-    const running = (await network.ask("Tasks/ListCalls", { states: ["running"], rows: 1 })).calls?.[0];
-    const flows = (await network.ask("Tasks/ListCalls", { workflows: true, rows: 20 })).calls ?? [];
-    const failed = flows.find((c) => c.state === "failed");
-    await shoot(url, "", {
-      home: "", flow: "flow", table: "flow?as=table", at: "flow?at=shop.bill", edit: "flow?mode=edit", calls: "calls",
-      dead: "dead", code: "code", queues: "queues", schedules: "schedules", sinks: "sinks", changes: "changes", nodes: "nodes", nowhere: "nowhere", compare: "code?name=shop&compare=yes", search: "calls?text=sign", group: "dead?socket=office.letter",
-      failedcall: `calls/${dead.find((d) => d.call?.socket === "office.letter")?.call?.id}`,
-      runningcall: `calls/${running?.id}`,
-      workflows: "workflows", approval: `calls/${waiting?.id}`, brokenflow: `calls/${failed?.id}`,
-    }, sizes, schemes);
-  } else {
-    const empty = new Network();
-    await empty.start();
-    await shoot(empty.url, "empty-", { home: "", flow: "flow", edit: "flow?mode=edit", calls: "calls", dead: "dead", code: "code", queues: "queues", schedules: "schedules", sinks: "sinks", changes: "changes", nodes: "nodes", workflows: "workflows", nowhere: "nowhere" }, sizes, schemes);
-    await empty.remove();
-  }
+  await showcase(full);
+  const call = async (request: object) => `calls/${(await full.ask("Tasks/ListCalls", { ...request, rows: 1 })).calls?.[0]?.id}`;
+  const failed = await call({ socket: "office.letter" });
+  await shoot(full, "", {
+    ...plain, table: ["flow?as=table"], at: ["flow?flow=shop.bill&at=shop.bill"], edit: ["flow?mode=edit&flow=shop.bill", click("parcel")],
+    review: ["flow?mode=edit", click("parcel"), click("Review and apply…")], yaml: ["flow?mode=edit", click("YAML…")],
+    search: ["calls?text=sign"], nomatch: ["calls?state=failed&socket=shop.order"], group: ["dead?socket=office.letter"], redrive: ["dead", click("Send again…")],
+    failedcall: [failed], twocalls: [`${failed}?tab=compare`], waitingcall: [`${await call({ socket: "depot.parcel" })}?tab=run`],
+    approval: [await call({ awaiting: true })], brokenflow: [await call({ workflows: true, states: ["failed"] })],
+    compare: ["code?name=depot&compare=yes"], function: ["code?name=office&fn=sign"], writing: ["code?name=office&fn=sign", click("Edit")], patch: ["code?name=office&fn=sign", click("As a patch for git…")],
+    publish: ["queues?name=news", click("Publish…"), fill("Routing key", "eu.new")], schedule: ["schedules", click("Schedule a socket…"), fill("When", "30 2 1 */3 *"), fill("Time zone", "Europe/Berlin")],
+    sure: ["nodes", click("Take out of service…")], keys: ["", press("?")], commands: ["calls", press("Control+k")], find: ["", fill("Find an id", "shop")],
+  });
+  await full.stop();
+  await empty.start();
+  await shoot(empty, "empty-", { ...plain, edit: ["flow?mode=edit"], nowhere: ["nowhere"] });
 } finally {
-  await browser.close();
+  await Promise.all([browser.close(), full.remove(), empty.remove()]);
 }

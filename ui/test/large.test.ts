@@ -13,22 +13,26 @@ test("the first page is small, and so is each part that is loaded later", () => 
   const assets = "dist/assets";
   const size = (...begin: string[]): number =>
     readdirSync(assets).filter((name) => begin.some((b) => name.startsWith(b))).reduce((sum, name) => sum + statSync(join(assets, name)).size, 0);
-  assert.ok(size("index", "react", "rolldown", "worker") < 180_000, `the first page has ${size("index", "react", "rolldown", "worker")} bytes`);
-  assert.ok(size("canvas", "plug", "editor", "layout") < 125_000, `the canvas has ${size("canvas", "plug", "editor", "layout")} bytes`);
+  const parts: [number, ...string[]][] = [[180_000, "index", "react", "rolldown", "worker", "icon"], [110_000, "canvas", "moving", "layout"], [170_000, "writing", "editor"]];
+  for (const [most, ...names] of parts) assert.ok(size(...names) < most, `${names.join(", ")} have ${size(...names)} bytes`);
+  assert.equal(size(...parts.flatMap(([, ...names]) => names)), size(""), "a file is in no budget");
 });
 
 const large = sizes(process.env.SIZES);
 const views = ["", "flow", "flow?as=table", "flow?mode=edit", "workflows", "calls", "calls?state=unfinished", "calls?text=order 9", "dead", "code", "queues", "schedules", "sinks", "nodes", "changes"];
 /** What a view may take until it has data; and in a second of looking at it. */
 const budget = { bytes: 290_000, work: 1000 };
-const seconds = 5;
+const homeWork = 400;
+/** The designer also reads the whole network as a document. */
+const documentBytes = 50_000;
+const seconds = 3;
 const budgetPerSecond = { bytes: 20_000, work: 150 };
 
 test("many sockets and calls", { skip: large ? false : "sizes are asked for: `make long`, or SIZES=1000x40000 make ui-test" }, async (t) => {
   const network = new Network("8");
   const browser = await open();
   const visitor = new Visitor(browser);
-  const shown = (page: Page) => page.locator("main table:visible, main .react-flow__node, main .empty, main .card").first().waitFor({ timeout: within(10) });
+  const shown = (page: Page) => page.locator(page.url().endsWith("/ui/") ? ".causes li" : "main table:visible, main .react-flow__node, main .empty, main article.card, main .group").first().waitFor({ timeout: within(10) });
   try {
     await network.start();
     await network.fill();
@@ -42,11 +46,12 @@ test("many sockets and calls", { skip: large ? false : "sizes are asked for: `ma
         const meter = await Meter.on(page);
         await page.goto(`${network.url}/ui/${view}`);
         await shown(page);
+        const seen = Math.round(await page.evaluate(() => performance.now()));
         const first = await meter.cost();
         await page.waitForTimeout(1000 * seconds); // somebody looks at it
         const then = await meter.cost();
-        t.diagnostic(`/ui/${view}: ${first.bytes} bytes and ${first.work} ms; then in a second ${Math.round(then.bytes / seconds)} bytes and ${Math.round(then.work / seconds)} ms`);
-        if (first.bytes > budget.bytes || first.work > budget.work || then.bytes / seconds > budgetPerSecond.bytes || then.work / seconds > budgetPerSecond.work) over.push(view);
+        t.diagnostic(`/ui/${view}: seen after ${seen} ms, ${first.bytes} bytes and ${first.work} ms; then in a second ${Math.round(then.bytes / seconds)} bytes and ${Math.round(then.work / seconds)} ms`);
+        if (first.bytes > budget.bytes + (view.endsWith("edit") ? documentBytes : 0) || first.work > (view ? budget.work : homeWork) || then.bytes / seconds > budgetPerSecond.bytes || then.work / seconds > budgetPerSecond.work) over.push(view);
         await visitor.done(page);
       }
       assert.deepEqual(over, []);

@@ -1,28 +1,16 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { open } from "./browser.js";
-import { Network } from "./network.js";
-import { Visitor } from "./visit.js";
+import { test } from "node:test";
+import { stage } from "./stage.js";
 
-const network = new Network();
-let browser: Browser;
-
-before(async () => {
-  browser = await open();
+const { network, visitor } = stage(async (network) => {
   await network.start("--access", "closed");
   await network.fill();
   await network.ask("Objects/Create", { object: { kind: "KIND_USER", name: "ann", enabled: true, user: { password: "correct horse", roles: ["viewer"] } } });
   await network.stop();
   await network.start("--access", "closed", "--local-trust=false"); // from now on all have to say who they are
 });
-after(async () => {
-  await browser?.close();
-  await network.remove();
-});
 
 test("a closed network asks who one is, offers what they may, and lets them out", async () => {
-  const visitor = new Visitor(browser);
   const page = await visitor.visit(`${network.url}/ui/flow?at=shop.order`);
   await page.getByRole("heading", { name: "Log in" }).waitFor(); // until then others have labels with names in them
   await page.getByLabel("Name").fill("ann");

@@ -1,25 +1,10 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { open } from "./browser.js";
-import { Network, until } from "./network.js";
-import { each } from "./sizes.js";
-import { Visitor } from "./visit.js";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { until } from "./network.js";
+import { stage } from "./stage.js";
 
-const network = new Network();
-let browser: Browser;
-let visitor: Visitor;
-
-before(async () => {
-  browser = await open();
-  visitor = new Visitor(browser);
-  await network.start();
-  await network.fill();
-});
-after(async () => {
-  await browser?.close();
-  await network.remove();
-});
+const { network, visitor } = stage();
 
 test("calls are found by a text in their arguments, as it was typed", async () => {
   const text = '<img src=x onerror="alert(1)"> größer als 9007199254740993';
@@ -40,7 +25,7 @@ test("all calls that match are cancelled, not only those that are shown", async 
   await network.ask("Tasks/SubmitBatch", { socket: "shop.say", data: Array.from({ length: many }, (_, i) => `["unwanted ${i}"]`) });
   await network.ask("Tasks/Submit", { socket: "shop.say", data: '["wanted"]' });
   const page = await visitor.visit(`${network.url}/ui/calls?text=unwanted&state=unfinished`);
-  await page.getByRole("button", { name: "Cancel what matches…" }).click();
+  await page.getByRole("button", { name: "Cancel…" }).click();
   await page.getByRole("button", { name: `Cancel ${many}` }).click();
   await page.getByText(`${many} of ${many} cancelled.`).waitFor();
   const { total } = await network.ask("Tasks/ListCalls", { socket: "shop.say", unfinished: true });
@@ -48,26 +33,51 @@ test("all calls that match are cancelled, not only those that are shown", async 
   await visitor.done(page);
 });
 
-test("one argument of all that failed is corrected, and they go again", async () => {
-  await Promise.all(["one", "two", "three"].map((reason) => network.run("office.letter", JSON.stringify([reason]))));
+test("newer calls wait behind a button; rows are selected by keys, and exported to the last digit", async () => {
+  await network.run("office.report", "[1]");
+  await network.run("office.report", "[9007199254740993]");
+  const page = await visitor.visit(`${network.url}/ui/calls?socket=office.report`);
+  await page.getByText("9007199254740993").waitFor();
+  await network.run("office.report", '["later"]');
+  for (const key of ["j", "j", "k", "x"]) await page.keyboard.press(key);
+  await page.getByRole("button", { name: "1 newer" }).waitFor();
+  assert.equal(await page.getByText('"later"').count(), 0);
+  await page.keyboard.press("Control+k");
+  await page.getByLabel("Command", { exact: true }).fill("export");
+  await page.keyboard.press("Enter");
+  const [file] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save 1" }).click()]);
+  assert.match(readFileSync(await file.path(), "utf8"), /^\{.*"result":9007199254740993\}\n$/);
+  await page.keyboard.press("Escape");
+  await page.getByRole("button", { name: "1 newer" }).click();
+  await page.getByText('"later"').waitFor();
+  await visitor.done(page);
+});
+
+test("1,000 that failed are corrected and go again, each once, while others die", async () => {
+  const fail = (many: number) => network.ask("Tasks/SubmitBatch", { socket: "office.letter", data: Array.from({ length: many }, () => '["wrong"]') });
+  const dead = (many: number) => until(`${many} have failed`, async () => (await network.ask("Tasks/SummarizeDead", { socket: "office.letter" })).total === `${many}`, 60_000, 250);
+  await fail(1000);
+  await dead(1000);
   const page = await visitor.visit(`${network.url}/ui/dead?socket=office.letter`);
+  await page.getByText("1,000 dead letters").waitFor();
   await page.getByRole("button", { name: "Correct these…" }).click();
   await until("its argument is known", async () => (await page.getByLabel("Argument", { exact: true }).inputValue()) === "reason");
   await page.getByLabel("Its value for all, as JSON").fill("9007199254740993");
   await page.getByRole("button", { name: "See what it would do" }).click();
-  await page.getByRole("button", { name: "Correct 3" }).click();
-  await page.getByText("3 of 3 corrected and sent again.").waitFor();
-  await until("all have failed with the new one", async () => {
-    const { letters = [] } = await network.ask("Tasks/ListDead", { socket: "office.letter", rows: 10 });
-    return letters.length === 3 && letters.every((letter) => letter.call?.error?.message === "9007199254740993");
-  });
+  await page.getByRole("button", { name: "Correct 1000" }).click();
+  await fail(50);
+  await page.getByText("1000 of 1000 corrected and sent again.").waitFor();
+  await dead(1050);
+  assert.match(network.cli("ls", "dead", "--summary"), /1050\W+office.letter\W+ValueError/);
+  const pages = [1, 2, 3, 4, 5].map((n) => network.cli("ls", "dead", "--rows", "256", "--page", `${n}`)).join("");
+  assert.equal(pages.match(/9007199254740993/g)?.length, 1000);
   await visitor.done(page);
 });
 
 test("what a new commit would change stands beside what runs", async () => {
-  network.commit({ office: 'def letter(reason="nobody signed"):\n    return "signed"\n' });
+  network.commit({ office: 'def letter(reason="nobody signed"):\n    return "signed"\n' }, "Sign letters");
   const page = await visitor.visit(`${network.url}/ui/code?name=office`);
-  await page.getByRole("button", { name: /^Compare with/ }).click();
+  await page.getByRole("row", { name: /Sign letters/ }).getByRole("button", { name: "Compare" }).click();
   await page.locator("td.new", { hasText: 'return "signed"' }).waitFor();
   await page.locator("td.gone", { hasText: "raise ValueError(reason)" }).waitFor();
   await visitor.done(page);
@@ -78,10 +88,10 @@ test("of more sockets than a picture has it takes those that matter, and keeps t
   await network.ask("Objects/Create", { object: { kind: "KIND_PROCESSOR", name: "idle", enabled: true, requestedStatus: "running", processor: { builtinEcho: true, concurrency: 1 } } });
   await network.ask("Objects/Control", { processor: "idle", action: "stop" });
   const names = Array.from({ length: 300 }, (_, i) => `a.${1000 + i}`);
-  await each(names, (name) => network.ask("Objects/Create", { object: { kind: "KIND_SOCKET", name, enabled: true, socket: { processor: "idle", queue: "orders", function: "echo" } } }).then(() => {}));
+  await network.ask("Compose/Apply", { text: JSON.stringify({ sockets: names.map((name) => ({ name, processor: "idle", queue: "orders", function: "echo" })) }) });
   const total = Number((await network.ask("Objects/Topology", { rows: 1 })).total);
   const page = await visitor.visit(`${network.url}/ui/flow?as=table`);
-  await page.getByText(`${total - 300} more sockets are not shown: search for them by name.`).waitFor();
+  await page.getByText(`${total - 300} more sockets are in other views.`).waitFor();
   const row = (name: string) => page.locator("tbody tr", { has: page.getByRole("button", { name, exact: true }) });
   assert.equal(await row("office.letter").count(), 1, "the last by name is there: it has a dead letter");
   const [first = "", last = ""] = [names[0], names.at(-1)];

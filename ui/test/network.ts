@@ -99,7 +99,7 @@ export class Network {
     this.port ||= await freePort();
     this.process = spawn(
       join(binaries, "node"),
-      ["--data", `${this.folder}/data`, "--runtime", `${this.folder}/run`, "--port", `${this.port}`, "--name", "alpha", "--cpus", this.cpus, "--partitions", "1", ...flags],
+      ["--data", `${this.folder}/data`, "--runtime", `${this.folder}/run`, "--port", `${this.port}`, "--name", "alpha", "--cpus", this.cpus, "--partitions", "1", "--stop-grace", "1ms", ...flags],
       { stdio: ["ignore", "ignore", "inherit"] },
     );
     const ended = new Promise<never>((_, fail) => {
@@ -124,7 +124,7 @@ export class Network {
   }
 
   /** commit puts the code into its repository; with other texts of some modules, as its next commit. */
-  commit(others: Record<string, string> = {}): void {
+  commit(others: Record<string, string> = {}, subject = "Take orders, and bill them"): void {
     const at = join(this.folder, "repo");
     const git = (...args: string[]) => execFileSync("git", ["-C", at, "-c", "user.name=test", "-c", "user.email=test@localhost", ...args], { stdio: "ignore" });
     if (!existsSync(at)) {
@@ -133,7 +133,7 @@ export class Network {
     }
     for (const [module, text] of Object.entries({ ...code, ...others })) writeFileSync(join(at, `${module}.py`), text);
     git("add", ".");
-    git("commit", "-m", "next");
+    git("commit", "-m", subject);
   }
 
   async ask<M extends keyof Methods>(method: M, request: Methods[M]["takes"]): Promise<Methods[M]["gives"]> {
@@ -153,7 +153,7 @@ export class Network {
       await this.ask("Objects/Create", { object: { kind: "KIND_PROCESSOR", name: module, enabled: true, requestedStatus: "running", processor: { gitrepo: this.repo, module, concurrency: 1 } } });
       for (const name of functions) {
         const queue = name === "parcel" ? "parcels" : name === "sign" ? "news" : "orders";
-        await this.ask("Objects/Create", { object: { kind: "KIND_SOCKET", name: `${module}.${name}`, enabled: true, socket: { processor: module, queue, function: name } } });
+        await this.ask("Objects/Create", { object: { kind: "KIND_SOCKET", name: `${module}.${name}`, enabled: true, socket: { processor: module, queue, function: name, ...(queue === "news" && { binding: "eu.#" }) } } });
       }
     }
     await this.plug("to-price", "shop.order", "shop.price");
@@ -195,6 +195,11 @@ export class Network {
     await until("a film is torn", has(failed, "failed"));
     await until("a film waits for somebody", async () => !!(await this.ask("Tasks/ListCalls", { awaiting: true })).calls?.length);
     return { finished, failed, awaiting, running: await send(film(40), "dunes") };
+  }
+
+  /** cli runs flowcli against this node, and gives what it printed. */
+  cli(...args: string[]): string {
+    return execFileSync(join(binaries, "flowcli"), ["--api", `127.0.0.1:${this.port}`, ...args], { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
   }
 
   run(socket: string, data: string) {

@@ -1,23 +1,13 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { open } from "./browser.js";
-import { Network, until } from "./network.js";
-import { Visitor } from "./visit.js";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { until } from "./network.js";
+import { stage } from "./stage.js";
 
-const network = new Network();
-let browser: Browser;
-let visitor: Visitor;
-
-before(async () => {
-  browser = await open();
-  visitor = new Visitor(browser);
+const { network, visitor } = stage(async (network) => {
   await network.start("--label", "zone=eu");
   await network.fill();
-});
-after(async () => {
-  await browser?.close();
-  await network.remove();
 });
 
 test("sinks say how far they have got, and secrets who has them", async () => {
@@ -41,8 +31,9 @@ test("a socket is told to run by itself, and the list says when", async () => {
   await page.getByRole("combobox", { name: "Socket" }).fill("shop.order");
   await page.getByLabel("When").fill("30 6 * * 1-5");
   await page.getByLabel("Time zone").fill("Asia/Tokyo");
+  await page.locator(".ticks div", { hasText: "06:30 GMT+9" }).nth(4).waitFor();
   await page.getByRole("button", { name: "Schedule", exact: true }).click();
-  await page.getByRole("row", { name: /shop.order 30 6 \* \* 1-5 Asia\/Tokyo not yet .* in / }).waitFor();
+  await page.getByRole("row", { name: /shop.order At 06:30, Monday through Friday 30 6 \* \* 1-5 Asia\/Tokyo not yet .* in / }).waitFor();
   await visitor.done(page);
 });
 
@@ -69,6 +60,7 @@ test("a processor goes back to an earlier commit, and follows its branch again",
   await until("the new commit runs", async () => ![undefined, first].includes(await runs()));
   const second = await runs();
   await page.getByRole("row", { name: first?.slice(0, 7) ?? "?" }).getByRole("button", { name: "Go back to it…" }).click();
+  await page.getByRole("button", { name: "Run it", exact: true }).click();
   await until("the first commit runs again", async () => (await runs()) === first);
   await page.getByText("held there").waitFor();
   await page.getByRole("button", { name: "Roll out the branch" }).click();
@@ -92,5 +84,54 @@ test("labels stand at nodes and processors; where no node has them, the page say
   await page.getByRole("listitem").filter({ hasText: /^zone=eu$/ }).waitFor();
   await network.ask("Objects/Update", { kind: "KIND_PROCESSOR", name: "films", object: { kind: "KIND_PROCESSOR", processor: { needs: ["zone=eu"] } }, fields: ["processor.needs"] });
   await page.getByText(text).waitFor({ state: "detached" });
+  await visitor.done(page);
+});
+
+test("a function is edited: errors name their line, a second editor is noticed, and git takes the patch", async () => {
+  const text = (result: string) => `def stock(number):\n    return ${result}`;
+  const page = await visitor.visit(`${network.url}/ui/code?name=shop&fn=stock`);
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const type = async (result: string) => {
+    await page.getByLabel("The function's text").press("Control+a");
+    await page.keyboard.insertText(text(result));
+  };
+  await button("Edit").click();
+  await type("1 +");
+  await button("Save").click();
+  await page.getByRole("alert").getByText(/line 2/).waitFor();
+  await type('"mine"');
+  network.cli("task", "code", "shop.stock", "-d", text('"theirs"'), "--no-wait");
+  await assert.rejects(network.ask("Objects/Update", { kind: "KIND_TASK", name: "shop.stock", object: { task: { code: text("0") } }, fields: ["task.code"], expectCode: "" }), /somebody has changed/);
+  await page.reload(); // loses nothing
+  await page.locator("td.gone", { hasText: '"theirs"' }).waitFor();
+  await button("Save mine").click();
+  await page.getByText("version 2, runs").waitFor();
+  assert.equal((await network.run("shop.stock", "[1]")).result, '"mine"');
+  assert.match(network.cli("task", "code", "shop.stock", "--versions"), /"mine"[^]*"theirs"/);
+  await page.getByLabel("Earlier texts").selectOption("1");
+  await page.locator("td.gone", { hasText: '"theirs"' }).waitFor();
+
+  await button("As a patch for git…").click();
+  const [patch] = await Promise.all([page.waitForEvent("download"), button("Save as file").click()]);
+  execFileSync("git", ["-C", `${network.folder}/repo`, "apply", "--unidiff-zero", await patch.path()]);
+  assert.ok(readFileSync(`${network.folder}/repo/shop.py`, "utf8").includes(`9.50}\n\n${text('"mine"')}\n\ndef bill`));
+  await visitor.done(page, /status of 400/);
+});
+
+test("a routing key says where it would go, and the picture has its queue and the rate", async () => {
+  const page = await visitor.visit(`${network.url}/ui/queues?name=news`);
+  await page.getByRole("button", { name: "Publish…" }).click();
+  await page.getByLabel("Routing key").fill("us.new");
+  await page.getByText("No socket takes this key.").waitFor();
+  await page.getByLabel("Routing key").fill("eu.new");
+  await page.getByText("Goes to 1 socket: office.sign").waitFor();
+  await page.getByRole("button", { name: "Publish", exact: true }).click();
+  await page.getByText("Sent to").waitFor();
+  await page.goto(`${network.url}/ui/flow`);
+  await page.locator(".queue-box", { hasText: "news" }).waitFor();
+  await page.locator(".plug-label", { hasText: /second-paper.*0\.1\/s/ }).waitFor();
+  await page.getByLabel("View", { exact: true }).focus();
+  await page.getByLabel("View", { exact: true }).selectOption("flow office.sign");
+  await page.getByText("3 sockets, 2 plugs").waitFor();
   await visitor.done(page);
 });

@@ -1,7 +1,18 @@
 // Takes the pictures of docs/guides/web-ui.md, from a network like that of the tests.
 import { mkdirSync } from "node:fs";
+import type { Page } from "playwright-core";
 import { open } from "./browser.js";
 import { Network } from "./network.js";
+
+/** draft leads the result of a socket to a new one. */
+async function draft(page: Page): Promise<void> {
+  for (const name of ["shop", "say"]) await page.getByRole("button", { name, exact: true }).click();
+  await page.locator(".box.new").waitFor();
+  await page.locator(".box", { hasText: "shop.stock" }).click();
+  await page.getByLabel("Lead what comes of shop.stock to").selectOption("shop.say-2: text");
+  for (const name of ["Add plug", "Close"]) await page.getByRole("button", { name }).click();
+  await page.locator(".box.new").hover(); // waits until the picture stands still
+}
 
 const folder = "../docs/pictures";
 const network = new Network("4");
@@ -10,21 +21,29 @@ try {
   await network.start();
   await network.fill();
   await Promise.all(["nobody signed", "no ink", "nobody signed"].map((reason) => network.run("office.letter", JSON.stringify([reason]))));
+  network.cli("update", "socket", "office.letter", "--retries", "2", "--retrydelay", "200ms");
   const failed = await network.run("office.letter", '["the stamp is lost"]');
   await network.run("shop.say", '["paper"]');
   const { awaiting } = await network.workflows();
   await network.jam(24);
+  network.commit({ depot: 'import scales\n\ndef parcel(bill):\n    """Packs for a minute."""\n    return scales.weigh(bill)\n' }, "Weigh each parcel");
+  await network.ask("Objects/Control", { processor: "depot", action: "restart" });
   mkdirSync(folder, { recursive: true });
   for (const [name, path, colorScheme, seen] of [
     ["home", "", "light", "held back"],
     ["flow", "flow", "light", "billed"],
     ["call", `calls/${failed.id}`, "dark", "Traceback"],
     ["workflow", `calls/${awaiting}`, "light", "waits for somebody"],
+    ["designer", "flow?mode=edit&flow=depot.parcel", "light", "No changes yet"],
+    ["code", "code?name=depot&compare=yes", "dark", "scales.weigh"],
   ] as const) {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 760 }, colorScheme });
+    const page = await browser.newPage({ viewport: { width: 1280, height: name === "call" || name === "workflow" ? 520 : 800 }, colorScheme });
     await page.goto(`${network.url}/ui/${path}`);
     await page.getByText(seen).first().waitFor();
     await page.getByText("● live").waitFor();
+    if (name === "home") await page.locator(".bars").waitFor();
+    if (name === "call") await page.locator("a.chip").waitFor();
+    if (name === "designer") await draft(page);
     await page.screenshot({ path: `${folder}/${name}.png`, animations: "disabled" });
     await page.close();
   }

@@ -1,26 +1,16 @@
-import { after, before, test } from "node:test";
-import type { Browser, Locator, Page } from "playwright-core";
-import { open } from "./browser.js";
-import { Network, until } from "./network.js";
-import { Visitor, within } from "./visit.js";
+import { test } from "node:test";
+import type { Locator, Page } from "playwright-core";
+import { until } from "./network.js";
+import { within } from "./visit.js";
+import { stage } from "./stage.js";
 
 // Ten questions that people have, each made true, and then asked from the first page: with so many
 // clicks, and an answer within five seconds.
 
-const network = new Network();
-let browser: Browser;
-let visitor: Visitor;
-
-before(async () => {
-  browser = await open();
-  visitor = new Visitor(browser);
+const { network, visitor } = stage(async (network) => {
   await network.start();
   await network.fill();
   await network.jam(6);
-});
-after(async () => {
-  await browser?.close();
-  await network.remove();
 });
 
 /** asked opens the first page, clicks, and waits for the answer. Whatever is clicked has to be there by itself. */
@@ -34,7 +24,7 @@ async function asked(clicks: ((page: Page) => Locator)[], ...answers: RegExp[]):
 
 const view = (name: string) => (page: Page) => page.getByRole("navigation", { name: "Views" }).getByRole("link", { name, exact: true });
 
-test("why is nothing happening: no click", () => asked([], /socket depot.parcel is full/));
+test("why is nothing happening: no click", () => asked([], /socket depot.parcel is full/, /^bottleneck$/));
 
 test("what failed, and can I send it again: three clicks", async () => {
   await network.run("office.letter", '["no ink"]');
@@ -58,12 +48,21 @@ test("where is a call, and what became of it: found by its id", async () => {
   await visitor.done(page);
 });
 
+test("where is a call: found by the key that its client gave it, and linked to by flowcli", async () => {
+  const { id = "" } = await network.ask("Tasks/Submit", { socket: "shop.say", data: "[1]", id: "invoice-17" });
+  const page = await visitor.visit(`${network.url}/ui/`);
+  await page.getByRole("searchbox").fill("invoice-17");
+  await page.keyboard.press("Enter");
+  await page.waitForURL(network.cli("ls", "call", id, "--web").trim(), { timeout: within(5) });
+  await visitor.done(page);
+});
+
 test("where does a value come from, and what came of it: two clicks", async () => {
   await network.run("shop.order", "[4711]");
   await until("what it led to has run", async () => (await network.ask("Tasks/ListCalls", { socket: "shop.price", rows: 1, results: true })).calls?.[0]?.result?.includes("4711") ?? false);
   const page = await visitor.visit(`${network.url}/ui/`);
   await page.getByRole("row", { name: /shop.price .*4711/ }).getByRole("link").first().click();
-  await page.getByRole("tab", { name: "Run" }).click();
+  await page.getByRole("tab", { name: "Provenance" }).click();
   for (const name of [/shop.order .*4711/, /shop.price .*4711/, /shop.stock .*4711/]) await page.getByRole("row", { name }).waitFor({ timeout: within(5) });
   await visitor.done(page);
 });
@@ -89,7 +88,7 @@ test("did it run by itself, and when does it next: one click", async () => {
   await until("it has run", async () => !!(await network.ask("Objects/ListSchedules", { socket: "office.sign" })).schedules?.[0]?.calls);
   const page = await visitor.visit(`${network.url}/ui/`);
   await view("Schedules")(page).click();
-  await page.getByRole("row", { name: /office.sign .*every 1.0 s \d\d:\d\d:\d\d/ }).waitFor({ timeout: within(5) });
-  await page.getByRole("row", { name: /office.report .*Europe\/Berlin not yet .* in \d+ h/ }).waitFor({ timeout: within(5) });
+  await page.getByRole("row", { name: /office.sign .*every 1.0 s \d\d:\d\d:\d\d finished/ }).waitFor({ timeout: within(5) });
+  await page.getByRole("row", { name: /office.report .*Europe\/Berlin not yet .* in \d+/ }).waitFor({ timeout: within(5) });
   await visitor.done(page);
 });

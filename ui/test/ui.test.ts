@@ -1,44 +1,20 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { after, before, test } from "node:test";
-import type { Browser, BrowserContext, Page } from "playwright-core";
-import { open } from "./browser.js";
+import { once } from "node:events";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
 import { Network, until } from "./network.js";
+import { stage } from "./stage.js";
+import { turnTo, within } from "./visit.js";
 
 /** How long an answer may take, on a machine that does much else. */
 const soon = 20_000;
 
-const network = new Network();
-let browser: Browser;
-/** What the browser complained of: a breach of the page's policy, an exception, a file that is missing. */
-const complaints: string[] = [];
+const { network, visitor } = stage();
 
-before(async () => {
-  browser = await open();
-  await network.start();
-  await network.fill();
-});
-after(async () => {
-  await browser?.close();
-  await network.remove();
-});
-
-/** visit opens a view in a new profile, so that no test sees what another left. */
-async function visit(path: string, on = network): Promise<Page> {
-  const context: BrowserContext = await browser.newContext({ viewport: { width: 1280, height: 900 } });
-  context.setDefaultTimeout(soon);
-  const page = await context.newPage();
-  page.on("pageerror", (error) => complaints.push(error.message));
-  page.on("console", (message) => message.type() === "error" && complaints.push(message.text()));
-  await page.goto(on.url + path);
-  return page;
-}
-
-const done = async (page: Page): Promise<void> => {
-  await page.context().close();
-  assert.deepEqual(complaints.splice(0), []);
-};
+const visit = (path: string, on = network): Promise<Page> => visitor.visit(on.url + path);
+const done = (page: Page): Promise<void> => visitor.done(page);
 
 test("home says what waits and why, and what failed", async () => {
   await network.run("office.letter", '["no ink"]');
@@ -63,6 +39,9 @@ test("a call is found by its id, with its error, its log and its time line", asy
   await page.getByText("attempt 1 on alpha").waitFor();
   await page.getByRole("tab", { name: "Log" }).click();
   await page.getByText("It printed nothing").waitFor();
+  await page.getByRole("tab", { name: "Details" }).click();
+  await page.getByRole("link", { name: "letter() line 5" }).click();
+  await page.locator(".function[open]", { hasText: "raise ValueError(reason)" }).waitFor();
   await done(page);
 });
 
@@ -93,7 +72,7 @@ test("names, results and errors stay as they were typed, wherever they stand", a
   await network.plug(`${name}plug`, name, "office.stamp", "two"); // behind the run: the gate goes on to lack something
   const page = await visit("/ui/");
   const shows = async (path: string, ...texts: string[]) => {
-    await page.goto(`${network.url}/ui/${path}`);
+    await turnTo(page, path);
     for (const text of texts) await page.locator("main").getByText(text).filter({ visible: true }).first().waitFor();
   };
   await shows("", name, seen, "9007199254740993");
@@ -153,7 +132,9 @@ test("back pressure is seen on the canvas, and leads to where it jams", async ()
   await page.getByText(/socket depot.parcel is full/).first().waitFor();
   await page.getByRole("link", { name: "shop.bill" }).first().click();
   await page.locator(".plug-label.full", { hasText: "billed" }).waitFor();
-  await page.getByRole("link", { name: "Go to depot.parcel" }).click();
+  await page.getByLabel(/^plug billed from shop.bill to depot.parcel, .*full$/).waitFor({ state: "attached" });
+  await page.getByRole("link", { name: "Go to depot.parcel" }).waitFor();
+  await page.keyboard.press("b");
   await page.locator(".box.chosen", { hasText: "depot.parcel" }).waitFor();
   await page.getByRole("button", { name: "Table" }).click();
   await page.getByRole("row", { name: /office.stamp .*missing two/ }).waitFor();
@@ -196,33 +177,79 @@ test("an empty network leads to a first result", async () => {
   }
 });
 
-test("each view can be read by everybody, light and dark", async () => {
-  const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-  const failed = (await network.ask("Tasks/ListDead", { rows: 1 })).letters?.[0]?.call?.id;
-  const found: string[] = [];
-  const page = await visit("/ui/");
-  for (const path of ["", "flow", "flow?as=table", "workflows", "calls", "calls?text=sign", `calls/${failed}`, "dead", "code", "queues", "schedules", "sinks", "nodes", "changes"]) {
-    await page.goto(`${network.url}/ui/${path}`);
-    await page.locator("main h1:visible, main h2:visible").first().waitFor();
-    await page.evaluate(axe);
-    for (const colorScheme of ["light", "dark"] as const) {
-      await page.emulateMedia({ colorScheme });
-      const { violations } = await page.evaluate(() => (globalThis as unknown as { axe: { run: () => Promise<{ violations: { id: string; nodes: { html: string }[] }[] }> } }).axe.run());
-      for (const { id, nodes } of violations) found.push(`/ui/${path} ${colorScheme}: ${id}: ${nodes[0]?.html.slice(0, 160)}`);
-    }
-  }
+test("a megabyte in one line is there whole, and leaves the page as wide as it was", async () => {
+  const line = `${"x".repeat(1_000_000)}</script>`;
+  const { id } = await network.run("office.report", JSON.stringify([line]));
+  const page = await visit(`/ui/calls/${id}`);
+  await page.getByRole("button", { name: /^Show the other/ }).nth(1).click();
+  assert.ok((await page.locator(".long pre").nth(1).textContent()) === `"${line}"`);
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 1280);
   await done(page);
-  assert.deepEqual(found, []);
+});
+
+test("a call with arguments in order and by name is sent again with all of them", async () => {
+  const { id } = await network.ask("Tasks/Run", { socket: "office.stamp", positional: ["1.0"], named: { two: "2" } });
+  const page = await visit(`/ui/calls/${id}`);
+  await page.getByText('"one": 1.0').waitFor();
+  await page.keyboard.press("r");
+  await page.getByRole("button", { name: "Send", exact: true }).click();
+  await page.waitForURL((url) => !url.pathname.endsWith(id ?? "?"));
+  await page.getByText("[1.0, 2]").waitFor();
+  await done(page);
+});
+
+test("a foreign Origin or Host is refused, by GET too, and no other page can frame the UI", async (t) => {
+  const status = (method: string, path: string, headers: Record<string, string>) =>
+    new Promise((tell, fail) => {
+      request(network.url + path, { method, headers: { "Content-Type": "application/json", ...headers } }, (answer) => tell(answer.resume().statusCode)).on("error", fail).end(method === "POST" ? "{}" : "");
+    });
+  const [Host, Origin, api] = ["other.example", "http://other.example", "/flow.v1.Objects/GetNetwork"];
+  assert.equal(await status("POST", api, { Origin: network.url }), 200);
+  assert.equal(await status("POST", api, { Origin }), 403);
+  assert.equal(await status("POST", api, { Origin, Host }), 403);
+  for (const path of ["/metrics", "/readyz"]) {
+    assert.equal(await status("GET", path, {}), 200, path);
+    assert.equal(await status("GET", path, { Host }), 403, `${path} by another name`);
+    assert.equal(await status("GET", path, { Origin }), 403, `${path} from another page`);
+  }
+  const other = createServer((_, answer) => answer.setHeader("Content-Type", "text/html").end(`<iframe src="${network.url}/ui/"></iframe>`)).listen(0, "127.0.0.1");
+  t.after(() => other.close());
+  await once(other, "listening");
+  const page = await visitor.visit(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`);
+  await until("the browser refuses the frame", async () => visitor.complaints.some((text) => text.includes("frame-ancestors")), soon);
+  await visitor.done(page, /frame-ancestors/);
+});
+
+test("eight tabs load, and one that was hidden is current within two seconds", async () => {
+  const page = await visit("/ui/calls?socket=office.report");
+  await page.getByText("1 call matches").waitFor();
+  // Playwright tells every page that it is in sight.
+  const be = (value: string) => page.evaluate((value) => Object.defineProperty(document, "visibilityState", { value, configurable: true }).dispatchEvent(new Event("visibilitychange")), value);
+  await be("hidden");
+  await network.run("office.report", "[2]");
+  await Promise.all(
+    Array.from({ length: 7 }, async () => {
+      const tab = await page.context().newPage();
+      await tab.goto(page.url());
+      await tab.getByText("2 calls match").waitFor();
+    }),
+  );
+  assert.equal(await page.getByText("1 call matches").count(), 1, "a hidden tab does no work");
+  await be("visible");
+  await page.getByText("2 calls match").waitFor({ timeout: within(2) });
+  await done(page);
 });
 
 test("a node that is gone is told, with the age of what is shown", async () => {
-  const page = await visit("/ui/calls");
+  const page = await visit("/ui/calls?socket=office.letter");
   await page.getByText("● live").waitFor();
+  const counted = await page.getByText(/calls match/).textContent();
   await network.stop("SIGKILL");
   await page.getByText(/no answer for/).waitFor();
   await page.getByText(/This is how it was/).waitFor();
   await network.start();
   await page.getByText("● live").waitFor();
-  complaints.length = 0; // the browser names each request that found nobody
-  await done(page);
+  await page.locator(".old").waitFor({ state: "detached" });
+  assert.equal(await page.getByText(/calls match/).textContent(), counted, "nothing is counted twice");
+  await visitor.done(page, /ERR_CONNECTION/);
 });

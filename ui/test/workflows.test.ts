@@ -1,26 +1,14 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { open } from "./browser.js";
+import { test } from "node:test";
 import { Network, until } from "./network.js";
-import { Visitor } from "./visit.js";
+import { stage } from "./stage.js";
 
-const network = new Network("4");
-let browser: Browser;
-let visitor: Visitor;
 let sent: Awaited<ReturnType<Network["workflows"]>>;
-
-before(async () => {
-  browser = await open();
-  visitor = new Visitor(browser);
+const { network, visitor } = stage(async (network) => {
   await network.start();
   await network.fill();
   sent = await network.workflows();
-});
-after(async () => {
-  await browser?.close();
-  await network.remove();
-});
+}, "4");
 
 const call = (id: string) => network.ask("Tasks/GetCall", { id });
 
@@ -30,6 +18,7 @@ test("a workflow is held, let go and cancelled", async () => {
   await page.getByRole("button", { name: "Resume" }).click();
   await page.getByRole("button", { name: "Pause" }).waitFor();
   await page.getByRole("button", { name: "Cancel", exact: true }).click();
+  await page.getByRole("button", { name: "Cancel it" }).click();
   await until("it is cancelled", async () => (await call(sent.running)).state === "cancelled");
   await page.getByRole("button", { name: "Run all of it again…" }).waitFor();
   await visitor.done(page);

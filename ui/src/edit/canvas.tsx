@@ -1,18 +1,24 @@
 import "@xyflow/react/dist/style.css";
-import { Background, Controls, ReactFlow, useReactFlow, type Connection, type Edge, type EdgeChangeset, type NodeChangeset } from "@xyflow/react";
-import { useEffect, useMemo, useRef, useState, type DragEvent } from "react";
-import { Afar, useAfar } from "../flow/afar";
+import { Background, Controls, ReactFlow, useReactFlow, useViewportStore, type Connection, type Edge, type EdgeChangeset } from "@xyflow/react";
+import { useEffect, useMemo, useRef, type DragEvent } from "react";
+import { Afar, cornerOf, fitting, useAfar } from "../flow/afar";
 import type { BoxNode } from "../flow/box";
 import { Box } from "../flow/box";
 import { sizeOf } from "../flow/ends";
-import { boxWidth, useLayout } from "../flow/layout";
-import type { Places } from "../flow/layout.worker";
+import { boxWidth, manyBoxes } from "../flow/layout";
+import type { Places } from "../flow/arrange";
 import { Plug } from "../flow/plug";
 import type { DrawnPlug, DrawnSocket } from "./network";
 import { dragged, type Chosen } from "./palette";
+import { useMoving } from "../flow/moving";
 
 const nodeTypes = { socket: Box };
 const edgeTypes = { plug: Plug };
+
+/** So many boxes can still be read when the picture makes room for the panel beside it. */
+const readable = 8;
+/** From further away boxes have no ends to draw plugs from. */
+const drawable = 0.45;
 
 /** Picked is what one looks at: a socket or a plug, by name. */
 export type Picked = { section: "sockets" | "plugs"; name: string } | undefined;
@@ -21,6 +27,7 @@ interface Props {
   sockets: DrawnSocket[];
   plugs: DrawnPlug[];
   places: Places;
+  byHand: boolean;
   picked: Picked;
   pick: (picked: Picked) => void;
   place: (places: Places) => void;
@@ -30,20 +37,19 @@ interface Props {
 }
 
 /** EditCanvas is where one draws: boxes are moved, and plugs are drawn from what comes of one to what another takes. */
-export function EditCanvas({ sockets, plugs, places, picked, pick, place, drop, join, remove }: Props) {
-  const laid = useLayout({ sockets, plugs });
+export function EditCanvas({ sockets, plugs, places, byHand, picked, pick, place, drop, join, remove }: Props) {
   const { fitView, screenToFlowPosition } = useReactFlow();
   const afar = useAfar();
-  const [moving, setMoving] = useState<Places>({});
-  const first = useRef<Places>({}); // a new layout would pull boxes from under the mouse
-  if (laid) first.current = { ...laid, ...first.current };
-  const at = { ...first.current, ...places, ...moving };
-  const shown = useRef(sockets.length === 0); // who has begun to draw is not to have the picture move away below the mouse
+  const [moving, change] = useMoving<BoxNode>(place, (name) => pick({ section: "sockets", name }));
+  const at = { ...places, ...moving };
+  const width = useViewportStore((view) => view.width);
+  const large = sockets.length > manyBoxes;
+  const shown = useRef(false);
   useEffect(() => {
-    if (!laid || shown.current) return;
+    // Once somebody draws by hand, the picture is not to move away below the mouse.
+    if (sockets.length > 0 && (!large || picked) && (!shown.current || !byHand)) void fitView({ ...fitting, minZoom: drawable, ...(sockets.length > readable && picked?.section === "sockets" && { nodes: [{ id: picked.name }], maxZoom: 0.7 }) });
     shown.current = true;
-    if (Object.keys(laid).length > 0) void fitView({ maxZoom: 1, padding: "8%" });
-  }, [laid, fitView]);
+  }, [places, sockets.length <= readable && width]);
   const nodes: BoxNode[] = sockets.flatMap((socket) => {
     const name = socket.name ?? "";
     const position = at[name];
@@ -62,19 +68,6 @@ export function EditCanvas({ sockets, plugs, places, picked, pick, place, drop, 
       ariaLabel: `plug ${plug.name} from ${plug.source} to ${plug.target}${plug.fate && `, ${plug.fate}`}`,
     };
   });
-  const change = (changes: NodeChangeset<BoxNode>) => {
-    for (const c of changes) {
-      if (c.type === "position" && c.position) {
-        const moved = { [c.id]: c.position };
-        if (c.dragging) setMoving((before) => ({ ...before, ...moved }));
-        else {
-          setMoving({});
-          place(moved); // arrow keys move boxes without a drag
-        }
-      }
-      if (c.type === "select" && c.selected) pick({ section: "sockets", name: c.id });
-    }
-  };
   const changeEdges = (changes: EdgeChangeset<Edge>) => {
     for (const c of changes) if (c.type === "select" && c.selected) pick({ section: "plugs", name: c.id });
   };
@@ -97,10 +90,10 @@ export function EditCanvas({ sockets, plugs, places, picked, pick, place, drop, 
           nodes={nodes} edges={edges} nodeTypes={nodeTypes} edgeTypes={edgeTypes} onNodesChange={change} onConnect={join} connectionRadius={30} selectNodesOnDrag={false}
           onEdgeClick={(_, edge) => pick({ section: "plugs", name: edge.id })} onEdgesChange={changeEdges}
           onPaneClick={() => pick(undefined)} deleteKeyCode={["Delete", "Backspace"]} onBeforeDelete={() => (picked && remove(picked), Promise.resolve(false))}
-          onlyRenderVisibleElements={sockets.length > 100} minZoom={0.1} maxZoom={1.5} proOptions={{ hideAttribution: true }}
+          onlyRenderVisibleElements={large} {...(large && { defaultViewport: cornerOf(places) })} minZoom={0.1} maxZoom={1.5} proOptions={{ hideAttribution: true }}
         >
           <Background gap={24} />
-          <Controls showInteractive={false} position="top-right" />
+          <Controls showInteractive={false} position="top-right" fitViewOptions={fitting} />
         </ReactFlow>
         {sockets.length === 0 && <p className="hint">Drag functions here from the left. A repository brings them.</p>}
       </div>

@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useState } from "react";
 import type { Function as FunctionJSON, Seen } from "../api/messages";
-import type { Places } from "../flow/layout.worker";
+import type { Places } from "../flow/arrange";
 import { store } from "./store";
 
 /** Section is a part of a document, in the order in which its objects refer to those before. */
@@ -24,7 +24,7 @@ export interface Change {
   functions?: FunctionJSON[];
 }
 
-/** Draft is what somebody wants to change, and where the boxes stand. */
+/** Draft is what somebody wants to change, and where the boxes of new sockets stand. */
 export interface Draft {
   changes: Change[];
   /** What was seen of objects when their change began: a document that has changed since is a conflict. */
@@ -76,7 +76,7 @@ export function useDraft() {
     tidy: useCallback(() => keep((s) => ({ ...s, now: { ...s.now, places: {} } })), [keep]),
     undo: steps.past.length > 0 ? () => keep(({ past, now, coming }) => ({ past: past.slice(0, -1), now: { ...past.at(-1)!, places: now.places }, coming: [now, ...coming] })) : undefined,
     redo: steps.coming.length > 0 ? () => keep(({ past, now, coming }) => ({ past: [...past, now], now: { ...coming[0]!, places: now.places }, coming: coming.slice(1) })) : undefined,
-    drop: useCallback(() => keep((s) => ({ past: [], now: { ...empty, places: s.now.places }, coming: [] })), [keep]),
+    drop: useCallback(() => keep(() => ({ past: [], now: empty, coming: [] })), [keep]),
   };
 }
 

@@ -6,7 +6,9 @@ import { count } from "../look/count";
 import { refresh } from "../live/live";
 import { Problem } from "../look/parts";
 import { Coming } from "../flow/coming";
-import { boxWidth } from "../flow/layout";
+import type { Places } from "../flow/arrange";
+import { usePlaces } from "../flow/places";
+import { sure } from "../look/sure";
 import { EditCanvas, type Picked } from "./canvas";
 import { documentOf, find, put, sections, useDraft, type Item, type Section } from "./draft";
 import { drawn, free, join, without, type Exported } from "./network";
@@ -15,25 +17,30 @@ import { Review } from "./review";
 import { EditSide } from "./side";
 import { YamlDialog } from "./yaml";
 
+/** The picture is shown while the document of a large network is still on its way, but cannot be changed yet. */
+const unread: Exported = { items: {}, seen: [] };
+
 /** Editor changes the flow: first in a draft, which nobody sees, and then in one step. */
-export default function Editor({ flow }: { flow: TopologyResponse }) {
+export default function Editor({ view, flow }: { view: string; flow: TopologyResponse }) {
   const { draft, change, place, tidy, undo, redo, drop } = useDraft();
-  const { exported, error, load } = useExported();
+  const { exported = unread, error, load } = useExported();
   const [picked, pick] = useState<Picked>();
   const [review, setReview] = useState<ComposeRequest>();
   const [yaml, setYaml] = useState(false);
   const [way, setWay] = useWayBack();
-  const [laid, setLaid] = useState(0);
+  const { sockets, plugs } = drawn(flow, draft);
+  const placing = usePlaces(view, { sockets, plugs });
   useSteps(undo, redo);
   if (error) return <Problem error={error} again={load} />;
-  if (!exported) return <Coming />;
-  const { sockets, plugs } = drawn(flow, draft);
+  if (!placing.places) return <Coming />;
+  const move = (moved: Places) => place(placing.move(moved));
 
   const add = async (chosen: Chosen, at?: { x: number; y: number }) => {
     const takes = await takesOfChosen(chosen);
     const name = free(draft, exported, "sockets", `${chosen.processor}.${chosen.function}`);
     const item: Item = { name, processor: chosen.processor, function: chosen.function };
-    change((d) => ({ ...put(d, { section: "sockets", name, item, takes, fresh: true }, exported.seen), places: { ...d.places, [name]: at ?? beside(d.places, sockets.length) } }));
+    change((d) => put(d, { section: "sockets", name, item, takes, fresh: true }, exported.seen));
+    if (at) move({ [name]: at });
     pick({ section: "sockets", name });
   };
   const addProcessor = (gitrepo: string, module: string, functions: FunctionJSON[]) => {
@@ -41,6 +48,7 @@ export default function Editor({ flow }: { flow: TopologyResponse }) {
     change((d) => put(d, { section: "processors", name, item: { name, gitrepo, module }, functions, fresh: true }, exported.seen));
   };
   const connect = ({ source, target, sourceHandle, targetHandle }: Connection) => {
+    move({}); // a new layout would pull boxes from under the mouse
     const takes = sockets.find((s) => s.name === target)?.arguments ?? [];
     change((d) => join(d, exported, { from: source, to: target, argument: targetHandle ?? "", type: sourceHandle ?? "RESULT" }, takes).draft);
   };
@@ -52,17 +60,19 @@ export default function Editor({ flow }: { flow: TopologyResponse }) {
   return (
     <>
       <div className="filters" role="toolbar" aria-label="Draft">
-        <b>{draft.changes.length === 0 ? "No changes yet" : count(draft.changes.length, "change")}</b>
+        <b>{exported === unread ? "Reading the network…" : draft.changes.length === 0 ? "No changes yet" : count(draft.changes.length, "change")}</b>
         <button onClick={undo} disabled={!undo} title="Ctrl+Z">
           Undo
         </button>
         <button onClick={redo} disabled={!redo} title="Ctrl+Shift+Z">
           Redo
         </button>
-        <button onClick={() => (tidy(), setLaid(laid + 1))}>Tidy up</button>
+        <button disabled={!placing.byHand} onClick={() => (tidy(), placing.tidy())}>
+          Tidy up
+        </button>
         <button onClick={() => setYaml(true)}>YAML…</button>
         {draft.changes.length > 0 && (
-          <button className="quiet" onClick={() => confirm("Forget this draft?") && (drop(), pick(undefined))}>
+          <button className="quiet" onClick={() => sure("Forget this draft?", `${count(draft.changes.length, "change")} would be lost.`, "Forget it", () => (drop(), pick(undefined)))}>
             Forget
           </button>
         )}
@@ -78,11 +88,12 @@ export default function Editor({ flow }: { flow: TopologyResponse }) {
           </span>
         )}
       </div>
-      <div className="look">
+      {placing.error && <Problem error={placing.error} />}
+      <div className="look" inert={exported === unread}>
         <Palette fresh={draft.changes.filter((c) => c.section === "processors" && c.fresh)} add={(chosen) => void add(chosen)} addProcessor={addProcessor} />
         <ReactFlowProvider>
           <EditCanvas
-            key={laid} sockets={sockets} plugs={plugs} places={draft.places} picked={picked} pick={pick} place={place}
+            sockets={sockets} plugs={plugs} places={placing.places} byHand={placing.byHand} picked={picked} pick={pick} place={move}
             drop={(chosen, at) => void add(chosen, at)} join={connect} remove={remove}
           />
         </ReactFlowProvider>
@@ -95,7 +106,10 @@ export default function Editor({ flow }: { flow: TopologyResponse }) {
           done={(plan) => {
             setReview(undefined);
             setWay(plan.inverse ?? "");
-            if (review.text === documentOf(draft)) drop();
+            if (review.text === documentOf(draft)) {
+              if (placing.byHand) placing.move(Object.fromEntries(Object.entries(draft.places).filter(([name]) => find(draft, "sockets", name)?.fresh)));
+              drop();
+            }
             pick(undefined);
             load();
           }}
@@ -103,12 +117,6 @@ export default function Editor({ flow }: { flow: TopologyResponse }) {
       )}
     </>
   );
-}
-
-/** beside is a place for what comes without a mouse: below the others, four in a row. */
-function beside(places: Record<string, { x: number; y: number }>, many: number): { x: number; y: number } {
-  const lowest = Math.max(0, ...Object.values(places).map((p) => p.y));
-  return { x: (many % 4) * (boxWidth + 60), y: many % 4 === 0 && many > 0 ? lowest + 220 : lowest };
 }
 
 /** useExported reads what documents say of the network, and again when somebody has changed it from here. */

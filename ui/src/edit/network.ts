@@ -31,7 +31,7 @@ export function drawn(flow: TopologyResponse, draft: Draft): { sockets: DrawnSoc
   const shown = new Set(plugs.map((p) => p.name));
   for (const { section, name, item, takes, fresh } of draft.changes) {
     if (section === "sockets" && item && fresh && !there.has(name)) {
-      sockets.push({ id: name, name, processor: String(item.processor ?? ""), function: String(item.function ?? ""), queue: String(item.queue ?? item.processor ?? ""), arguments: takes ?? [], fate: "new" });
+      sockets.push({ id: name, name, processor: String(item.processor ?? ""), function: String(item.function ?? ""), queue: String(item.queue ?? item.processor ?? ""), arguments: takes ?? [], place: draft.places[name], fate: "new" });
     }
     if (section === "plugs" && item && fresh && !shown.has(name)) plugs.push({ ...plugOf(item), fate: "new" });
   }

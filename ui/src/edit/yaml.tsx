@@ -1,13 +1,14 @@
 import { useEffect, useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import { Copy, Dialog, Problem } from "../look/parts";
+import { download } from "../look/download";
 
 /** YamlDialog shows the network as the file of `flowcli compose`, and takes another one in. */
 export function YamlDialog({ close, review }: { close: () => void; review: (text: string) => void }) {
   const [text, setText] = useState("");
   const [error, setError] = useState<Refusal>();
   useEffect(() => {
-    ask("Compose/Export", {}).then((answer) => setText(answer.text ?? ""), (e: unknown) => setError(told(e)));
+    ask("Compose/Export", {}).then((answer) => setText((typed) => typed || (answer.text ?? "")), (e: unknown) => setError(told(e)));
   }, []);
   const open = (file: File | undefined) => void file?.text().then(setText);
   return (
@@ -20,9 +21,10 @@ export function YamlDialog({ close, review }: { close: () => void; review: (text
       <footer>
         <label className="file">
           Open a file…
-          <input type="file" accept=".yaml,.yml,.json" onChange={(event) => open(event.target.files?.[0])} />
+          <input className="hidden" type="file" accept=".yaml,.yml,.json" onChange={(event) => open(event.target.files?.[0])} />
         </label>
         <Copy text={text} />
+        <button onClick={() => download("flow.yaml", [text])}>Save as file</button>
         <button className="main" disabled={!text.trim()} onClick={() => review(text)}>
           See what it would change
         </button>

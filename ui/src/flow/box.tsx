@@ -8,6 +8,7 @@ import { Afar } from "./afar";
 import { inputsOf } from "./ends";
 import { boxWidth, heightOf } from "./layout";
 import { waitingAt } from "./press";
+import { perSecond } from "../look/rate";
 
 /** A box in a draft says what becomes of it, and plugs can be drawn from it. */
 export type BoxNode = Node<{ socket: FlowSocket; chosen: boolean; fate?: string; editing?: boolean }, "socket">;
@@ -71,13 +72,14 @@ export const Box = memo(function Box({ data: { socket, chosen, fate = "", editin
           <b className={fate}>{fate}</b>
         ) : socket.figures ? (
           <>
-            <span>{waitingAt(socket).toLocaleString()} wait</span>
-            <span>{Number(socket.figures.running ?? 0)} run</span>
+            <span>{(waitingAt(socket) + Number(socket.figures.atGate ?? 0)).toLocaleString()} wait</span>
+            {!socket.oldest && <span>{Number(socket.figures.running ?? 0)} run</span>}
+            <span title="Calls that ended in a second, over the last ten">{perSecond(socket.rate)}</span>
           </>
         ) : (
           <span className="warn">its partition does not answer</span>
         )}
-        {!fate && socket.oldest && <b>{causeWord(socket.oldest.cause)}</b>}
+        {!fate && socket.oldest && <b title={socket.oldest.text}>{causeWord(socket.oldest.cause)}</b>}
       </footer>
     </div>
   );

@@ -1,25 +1,31 @@
 import "@xyflow/react/dist/style.css";
-import { Background, Controls, MiniMap, ReactFlow, ReactFlowProvider, useReactFlow } from "@xyflow/react";
-import { useEffect, useMemo, useRef } from "react";
+import { Background, Controls, MiniMap, Panel, ReactFlow, ReactFlowProvider, useReactFlow, useViewportStore } from "@xyflow/react";
+import { useEffect, useMemo, useRef, useState } from "react";
 import type { FlowPlug, FlowSocket, TopologyResponse } from "../api/messages";
 import { choose } from "../place";
-import { Afar, useAfar } from "./afar";
+import { Afar, cornerOf, fitting, useAfar } from "./afar";
 import { Box, type BoxNode } from "./box";
 import { sizeOf } from "./ends";
-import type { Places } from "./layout.worker";
+import type { Places } from "./arrange";
 import { Plug, type PlugEdge } from "./plug";
 import { pressOn } from "./press";
+import { useLack } from "../look/act";
+import { fanouts, QueueBox, type QueueNode } from "./fanout";
+import { useMoving } from "./moving";
+import type { Placing } from "./places";
+import { causeTone } from "../look/cause";
+import { manyBoxes } from "./layout";
 
-const nodeTypes = { socket: Box };
+const nodeTypes = { socket: Box, queue: QueueBox };
 const edgeTypes = { plug: Plug };
 
-/** From so many boxes on a picture is too large to be read at one look. */
-const manyBoxes = 40;
+const toneOf = (node: BoxNode | QueueNode): string => (node.type === "socket" ? causeTone(node.data.socket.oldest?.cause) : "");
 
 interface Drawn {
   flow: TopologyResponse;
   places: Places;
   at: string;
+  placing: Placing;
 }
 
 /** Canvas is the picture: it is as large as all the rest of the page, and is loaded when somebody looks at it. */
@@ -31,46 +37,66 @@ export default function Canvas(drawn: Drawn) {
   );
 }
 
-function Picture({ flow, places, at }: Drawn) {
+function Picture({ flow, places, at, placing: { byHand, move, tidy } }: Drawn) {
   const byName = useMemo(() => new Map((flow.sockets ?? []).map((socket) => [socket.name ?? "", socket])), [flow]);
   const { fitView } = useReactFlow();
   const afar = useAfar();
-  const laidOut = JSON.stringify(places);
+  const frame = useRef<HTMLDivElement>(null);
+  const mayMove = !useLack({ right: "UPDATE_SOCKET" });
+  const [moving, change] = useMoving<BoxNode | QueueNode>(move, (id) => choose({ at: id }, true));
   // In a large picture the chosen box is looked for: from afar none can be read, and those out of sight are not drawn.
-  const isFar = places[at] !== undefined && Object.keys(places).length > manyBoxes;
-  const look = (nodes?: { id: string }[]) => void fitView({ maxZoom: 1, padding: "5%", ...(nodes && { nodes }) });
+  const large = byName.size > manyBoxes;
+  const isFar = places[at] !== undefined && large;
+  const sight = { ...fitting, ...(isFar && { nodes: [{ id: at }] }) };
+  const [opening] = useState(() => ({ fit: !large || isFar, corner: cornerOf(places) }));
+  const fitted = useRef(places);
   useEffect(() => {
-    look(isFar ? [{ id: at }] : undefined);
-  }, [laidOut]);
+    if (!byHand && !large && fitted.current !== places) void fitView(sight);
+    fitted.current = places;
+  }, [places]);
+  // The panel that opens beside the picture may cover the very box that it tells of.
+  const width = useViewportStore((view) => view.width);
   useEffect(() => {
-    if (isFar && !document.querySelector(".box.chosen")) look([{ id: at }]);
-  }, [at]);
+    const [box, room] = [frame.current?.querySelector(".box.chosen")?.getBoundingClientRect(), frame.current?.getBoundingClientRect()];
+    if (places[at] && room && (!box || box.right > room.right || box.left < room.left || box.top < room.top || box.bottom > room.bottom)) void fitView(sight);
+  }, [at, width]);
   // A box whose figures have stayed is the same as before, and is not drawn again: with hundreds of them each second counts.
   const drawn = useRef(new Map<string, BoxNode>());
   const nodes = useMemo(() => {
     const boxes = [...byName].flatMap(([name, socket]): BoxNode[] => {
-      const position = places[name];
+      const position = moving[name] ?? places[name];
       if (!position) return [];
       const before = drawn.current.get(name);
       const chosen = name === at;
       if (before?.data.socket === socket && before.data.chosen === chosen && before.position === position) return [before];
-      return [{ id: name, type: "socket", position, data: { socket, chosen }, ...sizeOf(socket), ariaLabel: spoken(socket) }];
+      return [{ id: name, type: "socket", position, selected: chosen, data: { socket, chosen }, ...sizeOf(socket), ariaLabel: spoken(socket) }];
     });
     drawn.current = new Map(boxes.map((box) => [box.id, box]));
     return boxes;
-  }, [byName, places, at]);
+  }, [byName, places, moving, at]);
   const edges = useMemo(() => (flow.plugs ?? []).map((plug) => edgeOf(plug, byName.get(plug.source ?? ""), byName.get(plug.target ?? ""))), [flow.plugs, byName]);
+  const all = useMemo(() => {
+    const queues = fanouts([...byName.values()], places);
+    return { nodes: [...nodes, ...queues.nodes], edges: [...edges, ...queues.edges] };
+  }, [nodes, edges]);
   return (
     <Afar value={afar}>
-      <div className="canvas">
+      <div className="canvas" ref={frame}>
         <ReactFlow
-          nodes={nodes} edges={edges} nodeTypes={nodeTypes} edgeTypes={edgeTypes} nodesDraggable={false} nodesConnectable={false} onlyRenderVisibleElements
+          {...all} nodeTypes={nodeTypes} edgeTypes={edgeTypes} nodesDraggable={mayMove} nodesConnectable={false} onlyRenderVisibleElements={large}
           minZoom={0.1} maxZoom={1.5} proOptions={{ hideAttribution: true }}
-          onNodeClick={(_, node) => choose({ at: node.id }, true)} onPaneClick={() => at && choose({ at: "" }, true)}
+          fitView={opening.fit} defaultViewport={opening.corner} fitViewOptions={sight} onNodesChange={change} selectNodesOnDrag={false} deleteKeyCode={null} edgesFocusable={false} onPaneClick={() => at && choose({ at: "" }, true)}
         >
           <Background gap={24} />
-          <Controls showInteractive={false} position="top-right" />
-          {nodes.length > manyBoxes && !afar && <MiniMap pannable zoomable />}
+          <Controls showInteractive={false} position="top-right" fitViewOptions={fitting} />
+          {byHand && mayMove && (
+            <Panel position="bottom-left">
+              <button onClick={tidy} title="Forget where boxes were moved to, for everybody">
+                Tidy up
+              </button>
+            </Panel>
+          )}
+          {large && !afar && <MiniMap nodeClassName={toneOf} pannable zoomable />}
         </ReactFlow>
       </div>
     </Afar>
@@ -82,7 +108,7 @@ function edgeOf(plug: FlowPlug, source: FlowSocket | undefined, target: FlowSock
   const known = target?.arguments?.includes(plug.argument ?? "");
   return {
     id: plug.name ?? "", type: "plug", source: plug.source ?? "", target: plug.target ?? "", sourceHandle: plug.type ?? "RESULT",
-    targetHandle: (known ? plug.argument : target?.arguments?.[0]) ?? "", data: { press, error: plug.type === "ERROR" },
+    targetHandle: (known ? plug.argument : target?.arguments?.[0]) ?? "", data: { press, error: plug.type === "ERROR", rate: plug.type === "ERROR" ? 0 : source?.rate },
     ariaLabel: `plug ${plug.name} from ${plug.source} to ${plug.target}, ${press.text}`,
   };
 }

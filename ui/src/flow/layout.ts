@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
 import type { FlowSocket, TopologyResponse } from "../api/messages";
 import { trusted } from "../live/trusted";
-import type { Places, Shape } from "./layout.worker";
+import type { Places, Shape } from "./arrange";
 import workerURL from "./layout.worker?worker&url";
 
-export const boxWidth = 250;
+export const boxWidth = 232;
 export const headHeight = 54;
 export const rowHeight = 24;
 const footHeight = 30;
@@ -23,16 +23,34 @@ export function prepare(): void {
   ready ??= start();
 }
 
-/** useLayout gives the places of boxes. It is made anew when boxes or plugs change, not when figures do. */
-export function useLayout(flow: Pick<TopologyResponse, "sockets" | "plugs"> | undefined): Places | undefined {
-  const shape: Shape | undefined = flow && {
-    boxes: (flow.sockets ?? []).map((socket) => ({ id: socket.name ?? "", width: boxWidth, height: heightOf(socket) })),
-    edges: (flow.plugs ?? []).map((plug) => [plug.source ?? "", plug.target ?? ""]),
+export const queueSize = { width: 150, height: 52 };
+
+/** queueOf is the id of the box of a queue that fans out to a socket. No socket's name has a space. */
+export const queueOf = ({ queue, queueType }: FlowSocket): string | undefined => (queueType === "topic" || queueType === "fanout" ? `queue ${queue}` : undefined);
+
+/** From so many boxes on a picture is too large to be read at one look. */
+export const manyBoxes = 40;
+
+/** Whether something waited at a socket when it was first seen: a picture that followed the figures would never stand still. */
+const waited = new Map<string | undefined, boolean>();
+
+export function shapeOf({ sockets = [], plugs = [] }: TopologyResponse): Shape {
+  const bound = sockets.flatMap((socket): Shape["edges"] => (queueOf(socket) ? [[queueOf(socket) ?? "", socket.name ?? ""]] : []));
+  for (const { id, oldest } of sockets) if (!waited.has(id)) waited.set(id, !!oldest);
+  const urgent = ({ id }: FlowSocket) => sockets.length > manyBoxes && waited.get(id);
+  const takes = new Map(sockets.map((socket) => [socket.name, socket.arguments]));
+  const queues = [...new Set(bound.map(([id]) => id))].map((id) => ({ id, ...queueSize }));
+  return {
+    boxes: [...sockets.map((socket) => ({ id: socket.name ?? "", width: boxWidth, height: heightOf(socket), urgent: urgent(socket) })), ...queues],
+    edges: [...plugs.map(({ source = "", target = "", type, argument = "" }): Shape["edges"][0] => [source, target, Number(type === "ERROR"), takes.get(target)?.indexOf(argument) ?? 0]), ...bound],
   };
+}
+
+/** useLayout gives the places of boxes. It is made anew when boxes or plugs change, not when figures do. */
+export function useLayout(shape: Shape): Places | undefined {
   const key = JSON.stringify(shape);
   const [places, setPlaces] = useState(latest?.key === key ? latest.places : undefined);
   useEffect(() => {
-    if (!key) return;
     if (latest?.key === key) {
       setPlaces(latest.places);
       return;

@@ -1,19 +1,5 @@
 import dagre from "@dagrejs/dagre";
-
-/** Shape is what a layout is made of: boxes with their sizes, and what joins them. */
-export interface Shape {
-  boxes: Size[];
-  edges: [source: string, target: string][];
-}
-
-interface Size {
-  id: string;
-  width: number;
-  height: number;
-}
-
-/** Places are the upper left corners of boxes. */
-export type Places = Record<string, { x: number; y: number }>;
+import { rankGap, rowGap, type Places, type Shape, type Size } from "./arrange";
 
 /** Flow is what is joined by plugs, laid out by itself. */
 interface Flow {
@@ -28,7 +14,7 @@ const gap = 48;
 // A large flow takes seconds: the page goes on meanwhile.
 scope.onmessage = ({ data: { boxes, edges } }) => scope.postMessage(packed(connected(boxes, edges).map((flow) => laidOut(flow, edges))));
 
-/** connected gives the boxes that plugs join, flow by flow, the largest first. */
+/** connected gives the boxes that plugs join, flow by flow: the urgent ones first, then the largest. */
 function connected(boxes: Size[], edges: Shape["edges"]): Size[][] {
   const next = new Map<string, string[]>(boxes.map(({ id }) => [id, []]));
   for (const [a, b] of edges) {
@@ -49,16 +35,28 @@ function connected(boxes: Size[], edges: Shape["edges"]): Size[][] {
     }
     return flow.length > 0 ? [flow] : [];
   });
-  return flows.sort((a, b) => b.length - a.length);
+  const urgent = (flow: Size[]): number => Number(flow.some((box) => box.urgent));
+  return flows.sort((a, b) => urgent(b) - urgent(a) || b.length - a.length);
 }
 
 function laidOut(boxes: Size[], edges: Shape["edges"]): Flow {
-  const [first] = boxes;
-  if (first && boxes.length === 1) return { places: { [first.id]: { x: 0, y: 0 } }, width: first.width, height: first.height };
+  const ids = new Set(boxes.map(({ id }) => id));
+  const own = edges.filter(([source]) => ids.has(source));
+  const next = new Map(own.map(([source, target]) => [source, target]));
+  const targets = new Set(next.values());
+  // Most flows of a large network are chains, which need no search for a good order.
+  if (own.length === boxes.length - 1 && targets.size === own.length) {
+    const chain: Flow = { places: {}, width: -rankGap, height: Math.max(...boxes.map(({ height }) => height)) };
+    for (let box = boxes.find(({ id }) => !targets.has(id)); box; box = boxes.find(({ id }) => id === next.get(box!.id))) {
+      chain.places[box.id] = { x: chain.width + rankGap, y: 0 };
+      chain.width += rankGap + box.width;
+    }
+    return chain;
+  }
   const graph = new dagre.graphlib.Graph({ multigraph: true });
-  graph.setGraph({ rankdir: "LR", nodesep: 28, ranksep: 132 });
+  graph.setGraph({ rankdir: "LR", nodesep: rowGap, ranksep: rankGap });
   for (const { id, width, height } of boxes) graph.setNode(id, { width, height });
-  edges.forEach(([source, target], i) => graph.hasNode(source) && graph.hasNode(target) && graph.setEdge(source, target, {}, `${i}`));
+  own.forEach(([source, target], i) => graph.setEdge(source, target, {}, `${i}`));
   dagre.layout(graph);
   const places: Places = {};
   const flow = { places, width: 0, height: 0 };
@@ -68,7 +66,21 @@ function laidOut(boxes: Size[], edges: Shape["edges"]): Flow {
     flow.width = Math.max(flow.width, x + width / 2);
     flow.height = Math.max(flow.height, y + height / 2);
   }
+  if (twist(own, places) > 0) for (const { id, height } of boxes) places[id]!.y = flow.height - height - places[id]!.y;
   return flow;
+}
+
+/** twist is positive when more plugs cross at their boxes than would in the mirror image: dagre knows nothing of the order of a box's ends. */
+function twist(edges: Shape["edges"], places: Places): number {
+  const below = (a: string, b: string): number => Math.sign(places[a]!.y - places[b]!.y);
+  let sum = 0;
+  for (const [source, target, from = 0, to = 0] of edges) {
+    for (const [otherSource, otherTarget, otherFrom = 0, otherTo = 0] of edges) {
+      if (source === otherSource && from < otherFrom) sum += below(target, otherTarget);
+      if (target === otherTarget && to < otherTo) sum += below(source, otherSource);
+    }
+  }
+  return sum;
 }
 
 /** packed puts flows into rows, so that all together have about the form of a screen: one below the other, each would be tiny. */

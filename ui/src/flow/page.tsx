@@ -1,15 +1,19 @@
 import { useEffect } from "react";
-import type { TopologyRequest, TopologyResponse } from "../api/messages";
+import type { TopologyResponse } from "../api/messages";
 import { count } from "../look/count";
 import { loadable } from "../look/loaded";
-import { Command, Empty, Shown } from "../look/parts";
+import { Command, Empty, Problem, Shown } from "../look/parts";
 import { choose, href, Link, usePlace } from "../place";
 import { Coming } from "./coming";
 import { useDrawn } from "./drawn";
 import { undrawn } from "./keep";
-import { prepare, useLayout } from "./layout";
+import { prepare } from "./layout";
 import { Side } from "./side";
 import { SocketTable } from "./table";
+import { useKeys } from "../look/keys";
+import { usePlaces } from "./places";
+import { jamBehind } from "./press";
+import { everything, viewOf, Views } from "./views";
 
 /** What draws is as large as all the rest: it is loaded when somebody looks at the flow, while the network is asked. */
 const useCanvas = loadable(() => import("./canvas"));
@@ -20,15 +24,20 @@ export function Flow() {
   const { query } = usePlace();
   const [at, text, table, near] = [query.get("at") ?? "", query.get("text") ?? "", query.get("as") === "table", query.get("near") ?? ""];
   const editing = query.get("mode") === "edit";
-  const request: TopologyRequest = {};
-  if (text) request.text = text;
-  if (near) request.around = near;
+  const request = viewOf(query);
   const { live, rechoose } = useDrawn(request);
   // Of thousands of sockets the picture has some: one that is asked for stands among its neighbours.
   const beyond = !!at && !near && !editing && !!live.data && Number(live.data.total ?? 0) > (live.data.sockets?.length ?? 0) && !live.data.sockets?.some(({ name }) => name === at);
   useEffect(() => {
-    if (beyond) choose({ near: at, text: "" }, true);
+    if (beyond) choose({ ...everything, near: at, text: "" }, true);
   }, [beyond, at]);
+  useKeys({
+    t: () => !editing && choose({ as: table ? "" : "table" }),
+    b: () => {
+      const sockets = live.data?.sockets ?? [];
+      choose({ at: jamBehind(at || (sockets.find((s) => s.oldest?.cause === "blocked")?.name ?? ""), sockets) }, true);
+    },
+  });
   const Canvas = useCanvas(!table && !editing);
   const Editor = useEditor(editing);
   useEffect(() => {
@@ -38,12 +47,8 @@ export function Flow() {
     <section className="flow">
       <header className="title">
         <h1>Flow</h1>
+        <Views query={query} />
         <input type="search" aria-label="Only sockets whose name has" placeholder="Only names with…" value={text} onChange={(event) => choose({ text: event.target.value }, true)} />
-        {near && (
-          <button className="chip" onClick={() => choose({ near: "" })}>
-            around {near} ✕
-          </button>
-        )}
         <div className="segments" role="group" aria-label="Show as">
           <button aria-pressed={!table && !editing} onClick={() => choose({ as: "", mode: "" })}>
             Picture
@@ -61,15 +66,15 @@ export function Flow() {
       <Shown live={live} coming={table ? undefined : <Coming />}>
         {(data) =>
           editing ? (
-            Editor ? <Editor.default flow={data} /> : <Coming />
+            Editor ? <Editor.default key={request.view} view={request.view} flow={data} /> : <Coming />
           ) : data.sockets?.length ? (
             <div className="look">
-              {table ? <SocketTable flow={data} at={at} /> : <Picture flow={data} at={at} Canvas={Canvas} />}
+              {table ? <SocketTable flow={data} at={at} /> : <Picture key={request.view} view={request.view} flow={data} at={at} Canvas={Canvas} />}
               {at && <Side name={at} flow={data} />}
             </div>
-          ) : text || near ? (
+          ) : request.view !== "all" ? (
             <Empty title="No socket matches">
-              <button onClick={() => choose({ text: "", near: "" })}>Show all</button>
+              <button onClick={() => choose({ ...everything, text: "" })}>Show all</button>
             </Empty>
           ) : (
             <Empty title="There are no sockets yet">
@@ -84,11 +89,17 @@ export function Flow() {
 
 function size(data: TopologyResponse): string {
   const more = undrawn(data);
-  return more > 0 ? `${count(more, "more socket")} ${more === 1 ? "is" : "are"} not shown: search for them by name.` : `${count(data.sockets?.length, "socket")}, ${count(data.plugs?.length, "plug")}`;
+  return more > 0 ? `${count(more, "more socket")} ${more === 1 ? "is" : "are"} in other views.` : `${count(data.sockets?.length, "socket")}, ${count(data.plugs?.length, "plug")}`;
 }
 
 /** Picture places the boxes while what draws them is still on its way. */
-function Picture({ flow, at, Canvas }: { flow: TopologyResponse; at: string; Canvas: ReturnType<typeof useCanvas> }) {
-  const places = useLayout(flow);
-  return Canvas && places ? <Canvas.default flow={flow} places={places} at={at} /> : <Coming sockets={flow.sockets?.length} />;
+function Picture({ view, flow, at, Canvas }: { view: string; flow: TopologyResponse; at: string; Canvas: ReturnType<typeof useCanvas> }) {
+  const placing = usePlaces(view, flow);
+  if (!Canvas || !placing.places) return <Coming sockets={flow.sockets?.length} />;
+  return (
+    <div>
+      {placing.error && <Problem error={placing.error} />}
+      <Canvas.default flow={flow} places={placing.places} placing={placing} at={at} />
+    </div>
+  );
 }

@@ -2,27 +2,33 @@ import { BaseEdge, EdgeLabelRenderer, getBezierPath, type Edge, type EdgeProps }
 import { useContext } from "react";
 import { Afar } from "./afar";
 import type { Press } from "./press";
+import { perSecond } from "../look/rate";
 
-export type PlugEdge = Edge<{ press: Omit<Press, "tone"> & { tone: string }; error: boolean }, "plug">;
+export type PlugEdge = Edge<{ press: Omit<Press, "tone"> & { tone: string }; error: boolean; rate?: number | undefined; name?: string }, "plug">;
+
+/** From so many calls a second on, an edge has the widest of its three widths. */
+const fast = 10;
 
 /** label leaves out a name that only says what one sees: from where to where. */
 const label = (name: string, source: string, target: string): string => (name.startsWith(`${source}-`) && name.includes(target) ? "" : name);
 
-/** Plug is an edge with its name and what waits behind it. */
+/** Plug is an edge with its name, what waits behind it, and how many calls a second end at its source. */
 export function Plug({ id, source, target, sourceX, sourceY, targetX, targetY, sourcePosition, targetPosition, data, selected }: EdgeProps<PlugEdge>) {
   const [path, x, y] = getBezierPath({ sourceX, sourceY, targetX, targetY, sourcePosition, targetPosition });
   const press = data?.press;
   const afar = useContext(Afar);
-  const name = label(id, source, target);
-  const line = <BaseEdge id={id} path={path} className={`plug ${press?.tone ?? ""} ${data?.error ? "error" : ""}`} interactionWidth={16} />;
+  const name = data?.name ?? label(id, source, target);
+  const rate = data?.rate ?? 0;
+  const told = !!press?.waiting || press?.tone === "full";
+  const line = <BaseEdge id={id} path={path} className={`plug ${rate >= fast ? "fast" : rate > 0 ? "flowing" : ""} ${press?.tone ?? ""} ${data?.error ? "error" : ""}`} interactionWidth={16} />;
   if (afar) return line;
   return (
     <>
       {line}
       <EdgeLabelRenderer>
-        <div hidden={!name && !press?.waiting && !selected} className={`plug-label ${press?.tone ?? ""} ${selected ? "chosen" : ""}`} style={{ transform: `translate(-50%, -50%) translate(${x}px, ${y}px)` }}>
+        <div hidden={!name && !told && !rate && !selected} className={`plug-label ${press?.tone ?? ""} ${selected ? "chosen" : ""}`} style={{ transform: `translate(-50%, -50%) translate(${x}px, ${y}px)` }}>
           {(name || selected) && <span>{name || id}</span>}
-          {!!press?.waiting && <span>{press.text}</span>}
+          <span>{[told && press?.text, rate > 0 && press?.tone !== "full" && perSecond(rate)].filter(Boolean).join(" · ")}</span>
         </div>
       </EdgeLabelRenderer>
     </>

@@ -18,8 +18,19 @@ export function pressOn(plug: FlowPlug, source: FlowSocket | undefined, target: 
   const room = Number(target?.maxLength ?? 0);
   const held = source?.oldest?.cause === "blocked" && source.oldest.target === target?.name;
   if (!target?.figures) return { waiting: 0, tone: "warn", text: "?" };
+  if (plug.argument && !target.arguments?.includes(plug.argument) && !target.takesAny) return { waiting, tone: "full", text: `✗ no ${plug.argument}` };
   if (held) return { waiting, tone: "full", text: `${waiting.toLocaleString()} · full` };
   const count = room && !input ? `${waiting.toLocaleString()} / ${room.toLocaleString()}` : waiting.toLocaleString();
   if (room && waiting >= room) return { waiting, tone: "full", text: `${count} · full` };
   return { waiting, tone: room && waiting >= busyFrom * room ? "warn" : "calm", text: count };
+}
+
+/** jamBehind follows who holds whom back, to the socket that waits for no other. Plugs may form a cycle. */
+export function jamBehind(name: string, sockets: FlowSocket[]): string {
+  for (const seen = new Set<string>(); !seen.has(name); ) {
+    seen.add(name);
+    const why = sockets.find((socket) => socket.name === name)?.oldest;
+    if (why?.cause === "blocked" && why.target) name = why.target;
+  }
+  return name;
 }

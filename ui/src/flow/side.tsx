@@ -2,20 +2,26 @@ import { useState } from "react";
 import type { TopologyResponse } from "../api/messages";
 import { useLive } from "../live/live";
 import { CallLink, Outcome } from "../look/call";
-import { Act } from "../look/act";
+import { Act, useAction } from "../look/act";
 import { Chart } from "../look/chart";
 import { Command, shellQuote, Shown, State } from "../look/parts";
 import { Text } from "../look/text";
 import { Since, Time } from "../look/time";
 import { SendDialog } from "../pages/send";
 import { choose, go, href, Link } from "../place";
+import { ask } from "../api/ask";
+import { perSecond, toGo } from "../look/rate";
+import { jamBehind } from "./press";
+import { everything } from "./views";
 
 /** Side tells of the socket that is chosen: why it does not move, what it is made of, its latest calls. */
 export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
   const [running, setRunning] = useState(false);
   const socket = flow.sockets?.find((s) => s.name === name);
   const latest = useLive("Tasks/ListCalls", { socket: name, rows: 6, results: true }, 2000);
-  const blocked = socket?.oldest?.target;
+  const blocked = socket?.oldest?.target && jamBehind(socket.oldest.target, flow.sockets ?? []);
+  const { act, problem } = useAction();
+  const action = socket?.status === "paused" ? "resume" : socket?.status === "stopped" ? "start" : "pause";
   return (
     <aside className="card">
       <header className="title">
@@ -30,11 +36,11 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
         <p className="headline warn">
           <Text>{socket.oldest.text}</Text>{" "}
           <span className="muted">
-            <Since at={socket.oldest.since} />
+            ·&nbsp;<Since at={socket.oldest.since} />
           </span>
           {blocked && (
             <>
-              {" "}
+              <br />
               <Link to={href("/flow", { at: blocked })}>Go to {blocked}</Link>
             </>
           )}
@@ -44,17 +50,27 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
         <Act right="RUN_TASK" on={name} className="main" onClick={() => setRunning(true)}>
           Run…
         </Act>
-        <Link to={href("/calls", { socket: name })}>Its calls</Link>
-        <button className="quiet" onClick={() => choose({ near: name })}>
+        {socket && (
+          <Act right={`${action.toUpperCase()}_PROCESSOR`} on={socket.processor} title={`All sockets of the processor ${socket.processor}`} onClick={() => act(ask("Objects/Control", { processor: socket.processor ?? "", action }))}>
+            {action === "pause" ? "Pause" : "Go on"}
+          </Act>
+        )}
+        <Link className="quiet" to={href("/calls", { socket: name })}>Its calls</Link>
+        <button className="quiet" onClick={() => choose({ ...everything, near: name })}>
           Around it
         </button>
       </div>
+      {problem}
       {socket && (
         <dl className="details">
           <dt>Function</dt>
           <dd className="mono wrap">
-            {socket.function}({(socket.arguments ?? []).join(", ")})
+            <Link to={href("/code", { name: socket.processor, fn: socket.function })}>
+              {socket.function}({(socket.arguments ?? []).join(", ")})
+            </Link>
           </dd>
+          <dt>Rate</dt>
+          <dd>{toGo(socket) || perSecond(socket.rate)}</dd>
           <dt>Processor</dt>
           <dd>
             <Link to={href("/code", { name: socket.processor })}>
@@ -67,7 +83,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
             <Link to={href("/queues", { name: socket.queue })}>
               <Text>{socket.queue}</Text>
             </Link>
-            {socket.maxLength && <span className="muted"> holds {Number(socket.maxLength).toLocaleString()} calls for each socket</span>}
+            {socket.maxLength && <span className="muted" title="It can hold more for a while: what was already under way still arrives"> holds {Number(socket.maxLength).toLocaleString()} calls a socket</span>}
           </dd>
           {socket.schedule && (
             <>

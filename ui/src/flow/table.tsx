@@ -4,10 +4,17 @@ import { causeText, causeTone, causeWord } from "../look/cause";
 import { State } from "../look/parts";
 import { Text } from "../look/text";
 import { Since } from "../look/time";
-import { choose } from "../place";
+import { choose, usePlace } from "../place";
+import { perSecond } from "../look/rate";
+
+const figures = new Map<string, (socket: FlowSocket) => string | number | undefined>([
+  ["Wait", (s) => s.figures?.queued], ["At its gate", (s) => s.figures?.atGate], ["Run", (s) => s.figures?.running], ["Rate", (s) => s.rate],
+]);
 
 /** SocketTable is the flow for keyboards, screen readers and many sockets. */
 export function SocketTable({ flow, at }: { flow: TopologyResponse; at: string }) {
+  const by = usePlace().query.get("sort") ?? "";
+  const weight = (socket: FlowSocket): number => Number(figures.get(by)?.(socket) ?? 0);
   const targets = new Map<string, string[]>();
   for (const { source = "", target = "" } of flow.plugs ?? []) targets.set(source, [...(targets.get(source) ?? []), target]);
   return (
@@ -17,15 +24,20 @@ export function SocketTable({ flow, at }: { flow: TopologyResponse; at: string }
           <tr>
             <th>Socket</th>
             <th>Processor</th>
-            <th className="number">Wait</th>
-            <th className="number">At its gate</th>
-            <th className="number">Run</th>
+            {[...figures.keys()].map((name) => (
+              <th key={name} className="number" aria-sort={by === name ? "descending" : undefined}>
+                <button title="Sort by this" onClick={() => choose({ sort: by === name ? "" : name }, true)}>
+                  {by === name && "↓ "}
+                  {name}
+                </button>
+              </th>
+            ))}
             <th>Leads to</th>
             <th className="wide">Why they wait</th>
           </tr>
         </thead>
         <tbody>
-          {(flow.sockets ?? []).map((socket) => (
+          {(flow.sockets ?? []).toSorted((a, b) => weight(b) - weight(a)).map((socket) => (
             <Row key={socket.id} socket={socket} chosen={socket.name === at} leads={targets.get(socket.name ?? "")?.join(", ") ?? ""} />
           ))}
         </tbody>
@@ -46,9 +58,12 @@ const Row = memo(function Row({ socket, chosen, leads }: { socket: FlowSocket; c
       <td>
         <Text>{socket.processor}</Text> {socket.status !== "running" && <State of={socket.status} />}
       </td>
-      <td className="number">{socket.figures ? Number(socket.figures.queued ?? 0).toLocaleString() : "?"}</td>
-      <td className="number">{socket.figures ? Number(socket.figures.atGate ?? 0).toLocaleString() : "?"}</td>
-      <td className="number">{socket.figures ? Number(socket.figures.running ?? 0).toLocaleString() : "?"}</td>
+      {(["queued", "atGate", "running"] as const).map((figure) => (
+        <td key={figure} className={`number ${socket.figures?.[figure] ? "figure" : "muted"}`}>
+          {socket.figures ? Number(socket.figures[figure] ?? 0).toLocaleString() : "?"}
+        </td>
+      ))}
+      <td className={`number ${socket.rate ? "figure" : "muted"}`}>{perSecond(socket.rate)}</td>
       <td className="name">
         <Text>{leads}</Text>
       </td>
@@ -57,7 +72,7 @@ const Row = memo(function Row({ socket, chosen, leads }: { socket: FlowSocket; c
           <>
             <span className={`cause ${causeTone(socket.oldest.cause)}`}>{causeWord(socket.oldest.cause)}</span> <Text>{causeText(socket.oldest.cause, socket.oldest.text)}</Text>{" "}
             <span className="muted">
-              <Since at={socket.oldest.since} />
+              ·&nbsp;<Since at={socket.oldest.since} />
             </span>
           </>
         )}

@@ -1,35 +1,25 @@
 import { useEffect, type ReactNode } from "react";
 import { useLive } from "../live/live";
 import type { NetworkInfo } from "../api/messages";
-import { go, href, Link, usePlace } from "../place";
+import { href, Link, usePlace } from "../place";
 import { lasting, useNow } from "../look/time";
 import { useSession } from "../api/session";
 import { Login, Who } from "./login";
 import { Search } from "./search";
-
-const views: [path: string, name: string, key: string][] = [
-  ["/", "Home", "h"],
-  ["/flow", "Flow", "f"],
-  ["/workflows", "Workflows", "w"],
-  ["/calls", "Calls", "c"],
-  ["/dead", "Failed", "d"],
-  ["/code", "Code", "o"],
-  ["/queues", "Queues", "q"],
-  ["/schedules", "Schedules", "s"],
-  ["/sinks", "Sinks", "k"],
-  ["/nodes", "Nodes", "n"],
-  ["/changes", "Changes", "a"],
-];
+import { Questions } from "../look/sure";
+import { useFailedToday } from "../pages/dead-today";
+import { Shortcuts } from "./shortcuts";
+import { views } from "./views";
 
 /** Frame is what stands around each view: where one can go, and whether the network is well. */
 export function Frame({ children }: { children: ReactNode }) {
   const { path } = usePlace();
   const network = useLive("Objects/GetNetwork", {}, 3000);
   const { needed } = useSession();
-  useKeys();
+  const failed = useFailedToday(!!network.data).live.data;
   const at = views.find(([to]) => to !== "/" && (path === to || path.startsWith(`${to}/`))) ?? (path === "/" ? views[0] : undefined);
   useEffect(() => {
-    document.title = `${at?.[1] ?? "?"} · ${network.data?.name || "flow"}`;
+    document.title = `${at?.[1] ?? "Not found"} · ${network.data?.name || "flow"}`;
   }, [at, network.data?.name]);
   return (
     <>
@@ -41,6 +31,7 @@ export function Frame({ children }: { children: ReactNode }) {
           {views.map(([to, name, key]) => (
             <Link key={to} to={href(to)} aria-current={at?.[0] === to ? "page" : undefined} title={`g ${key}`}>
               {name}
+              {to === "/dead" && failed?.total && !needed && <span className="tally" title="today">{Number(failed.total) > 99 ? "99+" : failed.total}</span>}
             </Link>
           ))}
         </nav>
@@ -50,6 +41,8 @@ export function Frame({ children }: { children: ReactNode }) {
       </header>
       {network.data && <Trouble network={network.data} />}
       <main>{needed ? <Login /> : children}</main>
+      <Shortcuts />
+      <Questions />
     </>
   );
 }
@@ -74,9 +67,10 @@ function Health({ network, lost, at }: { network: NetworkInfo | undefined; lost:
 function Trouble({ network }: { network: NetworkInfo }) {
   const groups = (network.groups ?? []).filter((group) => group.problem);
   const gone = network.unreachable ?? [];
-  if (groups.length === 0 && gone.length === 0) return null;
+  if (groups.length === 0 && gone.length === 0 && !network.paused) return null;
   return (
     <div className="trouble" role="alert">
+      {network.paused && <div>The network is paused: calls wait until <code>flowcli network resume</code>.</div>}
       {gone.length > 0 && <div>No answer from {gone.join(", ")}.</div>}
       {groups.map((group) => (
         <div key={group.group ?? 0}>
@@ -85,24 +79,4 @@ function Trouble({ network }: { network: NetworkInfo }) {
       ))}
     </div>
   );
-}
-
-/** "/" searches, "g" and a letter lead to a view. */
-function useKeys(): void {
-  useEffect(() => {
-    let going = false;
-    const press = (event: KeyboardEvent) => {
-      const typing = event.target instanceof HTMLElement && event.target.matches("input, textarea, select, [contenteditable]");
-      if (typing || event.ctrlKey || event.metaKey || event.altKey) return;
-      const to = going && views.find(([, , key]) => key === event.key);
-      going = event.key === "g";
-      if (to) go(href(to[0]));
-      if (event.key === "/") {
-        event.preventDefault();
-        document.getElementById("search")?.focus();
-      }
-    };
-    addEventListener("keydown", press);
-    return () => removeEventListener("keydown", press);
-  }, []);
 }

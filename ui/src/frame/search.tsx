@@ -22,7 +22,7 @@ const kinds: [Kind, string, (name: string) => string][] = [
 const idLike = /^[0-9a-f]{8}-?[0-9a-f-]{4,}$/i;
 const pause = 200;
 
-/** find looks for a call's id, and for names that contain the text. What calls hold is searched in a view of its own. */
+/** find looks for a call's id or key, and for names that contain the text. What calls hold is searched in a view of its own. */
 async function find(text: string, signal: AbortSignal): Promise<Hit[]> {
   const call = idLike.test(text)
     ? ask("Tasks/GetCall", { id: text }, signal).then(
@@ -30,12 +30,16 @@ async function find(text: string, signal: AbortSignal): Promise<Hit[]> {
         () => [],
       )
     : Promise.resolve([]);
+  const keyed = ask("Tasks/FindCalls", { key: text }, signal).then(
+    ({ calls = [] }) => calls.map(({ id, socket }) => ({ kind: "key", name: `${text} at ${socket}`, to: href(`/calls/${id}`) })),
+    () => [],
+  );
   const named = kinds.map(async ([kind, word, to]) => {
     const { objects } = await ask("Objects/List", { kind, rows: 6, filter: `name=${text.split(",")[0]}` }, signal);
     return (objects ?? []).map((object) => ({ kind: word, name: object.name ?? "", to: to(object.name ?? "") }));
   });
   const within = { kind: "calls with", name: text, to: href("/calls", { text }) };
-  return [...(await Promise.all([call, ...named])).flat(), within];
+  return [...(await Promise.all([call, keyed, ...named])).flat(), within];
 }
 
 /** Search takes what one has: an id, a key, a name or a part of it. */
@@ -43,11 +47,13 @@ export function Search() {
   const [text, setText] = useState("");
   const [hits, setHits] = useState<Hit[]>();
   const [at, setAt] = useState(0);
+  const [entered, setEntered] = useState(false);
   const box = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const wanted = text.trim();
     setHits(undefined);
     setAt(0);
+    setEntered(false);
     if (!wanted) return;
     const stop = new AbortController();
     const timer = setTimeout(() => {
@@ -64,19 +70,23 @@ export function Search() {
     setText("");
     box.current?.blur();
   };
+  useEffect(() => {
+    if (entered) choose(hits?.[at]); // who pastes an id presses Enter before it is found
+  }, [entered, hits]);
   return (
     <div className="search" role="search" aria-label="Everywhere">
       <input
         id="search"
         ref={box}
         type="search"
-        placeholder="Id, name or text"
-        aria-label="Find an id, a name or a text"
+        placeholder="Find…"
+        title="An id, a key, a name or a text. Press ? for all keys."
+        aria-label="Find an id, a key, a name or a text"
         aria-controls={hits && "hits"}
         value={text}
         onChange={(event) => setText(event.target.value)}
         onKeyDown={(event) => {
-          if (event.key === "Enter") choose(hits?.[at]);
+          if (event.key === "Enter") setEntered(true);
           if (event.key === "Escape") setText("");
           const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
           if (step && hits) {

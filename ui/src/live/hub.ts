@@ -108,7 +108,8 @@ export class Hub {
     const now = Date.now();
     for (const tab of this.tabs) if (now - tab.heard > forgetAfter) this.tabs.delete(tab);
     const wanted = new Set([...this.tabs].flatMap((tab) => [...tab.keys]));
-    for (const [key, question] of this.questions) {
+    // The longest due goes first: on a slow node a view that was just opened would wait behind the frame for ever.
+    for (const [key, question] of [...this.questions].sort(([, a], [, b]) => a.due - b.due)) {
       if (!wanted.has(key)) this.questions.delete(key);
       else if (question.due <= now && !question.asking && this.asking < mostAtOnce) void this.ask(question);
     }
@@ -120,7 +121,7 @@ export class Hub {
 
   private async ask(question: Question): Promise<void> {
     question.asking = true;
-    question.due = Date.now() + question.every;
+    question.due = Infinity;
     this.asking++;
     let news: News;
     try {
@@ -130,6 +131,7 @@ export class Hub {
       news = { key: keyOf(question), by: question.who, at: Date.now(), lost: true };
     }
     question.asking = false;
+    question.due = Math.min(question.due, Date.now() + question.every); // from the answer on: a slow node gets its pause, too
     this.asking--;
     const same = !news.lost && news.text === question.latest?.text && news.ok === question.latest?.ok;
     question.latest = news.lost ? undefined : news;

@@ -107,7 +107,7 @@ export function useLive<M extends Method>(method: M, request: Methods[M]["takes"
         entry.users--;
         entry.changed.delete(changed);
         tellSoon();
-        setTimeout(() => entry.users === 0 && entries.delete(key), keepFor);
+        setTimeout(() => entry.users === 0 && entries.get(key) === entry && entries.delete(key), keepFor);
       };
     },
     [method, body, every],

@@ -1,5 +1,7 @@
-import type { ButtonHTMLAttributes } from "react";
-import { useLive } from "../live/live";
+import { useState, type ButtonHTMLAttributes } from "react";
+import { told, type Refusal } from "../api/ask";
+import { refresh, useLive } from "../live/live";
+import { Problem } from "./parts";
 
 interface Right {
   /** What it takes: RUN_TASK. */
@@ -12,6 +14,10 @@ interface Right {
 export function useLack({ right, on = "" }: Right): string | undefined {
   const who = useLive("Access/WhoAmI", {}, 30_000);
   const { data } = useLive("Access/Can", who.data?.access === "closed" && !who.data.local ? { right, on } : undefined, 60_000);
+  const network = useLive("Objects/GetNetwork", {}, 3000);
+  const model = network.data?.groups?.find(({ group }) => !group);
+  if (network.error?.code === "unreachable") return "Not now: the node does not answer";
+  if (model?.problem) return `Not now: ${model.problem}`;
   return data && !data.allowed ? `You may not: ${data.why ?? ""} (${right}${on && ` on ${on}`})` : undefined;
 }
 
@@ -19,4 +25,16 @@ export function useLack({ right, on = "" }: Right): string | undefined {
 export function Act({ right, on, title, disabled, ...button }: Right & ButtonHTMLAttributes<HTMLButtonElement>) {
   const lack = useLack({ right, on });
   return <button {...button} disabled={disabled || !!lack} title={lack ?? title} />;
+}
+
+/** useAction follows a change: what is shown is read again, or problem says why it was refused. */
+export function useAction() {
+  const [error, setError] = useState<Refusal>();
+  const [busy, setBusy] = useState(false);
+  const act = (work: Promise<unknown>): void => {
+    setError(undefined);
+    setBusy(true);
+    void work.catch((e: unknown) => setError(told(e))).finally(() => (setBusy(false), refresh()));
+  };
+  return { act, busy, error, problem: error && <Problem error={error} /> };
 }

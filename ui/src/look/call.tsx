@@ -1,4 +1,4 @@
-import type { Arguments, CallInfo } from "../api/messages";
+import type { Arguments, CallInfo, FlowSocket } from "../api/messages";
 import { href, Link } from "../place";
 import { fromBase64, Text } from "./text";
 
@@ -41,11 +41,16 @@ export function inWords(of: Arguments | undefined): string {
   return [...(of?.positional ?? []).map(fromBase64), ...named].join(", ");
 }
 
-/** asData gives arguments as one text that sends them again: an object of the named ones, or a list. */
-export function asData(of: Arguments | undefined): string {
-  const named = of?.named ?? [];
-  if (named.length > 0 && !of?.positional?.length) return `{${named.map(({ name, value }) => `${JSON.stringify(name)}: ${fromBase64(value)}`).join(", ")}}`;
-  return `[${(of?.positional ?? []).map(fromBase64).join(", ")}]`;
+/**
+ * asData gives arguments as one text that sends them again: a list, or an object by name. Of a call that has both kinds the
+ * socket names those in the list. Where it cannot, the text is no JSON and is refused until it is rewritten: none gets lost.
+ */
+export function asData(of: Arguments | undefined, socket?: FlowSocket): string {
+  const { positional = [], named = [] } = of ?? {};
+  if (named.length === 0) return `[${positional.map(fromBase64).join(", ")}]`;
+  const names = socket?.takesAny ? [] : (socket?.arguments ?? []);
+  if (positional.length > names.length) return inWords(of);
+  return `{${[...positional.map((value, i) => ({ name: names[i], value })), ...named].map(({ name, value }) => `${JSON.stringify(name)}: ${fromBase64(value)}`).join(", ")}}`;
 }
 
 /** Outcome is what there is to say of a call in a line: why it failed, what it gave, what it waits for. */

@@ -3,6 +3,7 @@ import type { Refusal } from "../api/ask";
 import type { Live } from "../live/live";
 import { refresh } from "../live/live";
 import { lasting, useNow } from "./time";
+import { visible } from "./text";
 
 /** States have a sign beside their colour: not everybody tells colours apart. */
 const signs: Record<string, string> = {
@@ -28,7 +29,7 @@ export function State({ of }: { of: string | undefined }) {
 export function Problem({ error, again }: { error: Refusal; again?: () => void }) {
   return (
     <div className="problem" role="alert">
-      <span className="wrap">{error.message}</span>
+      <span className="wrap">{error.code === "unimplemented" ? "This node is older than this page, and cannot show this part yet." : visible(error.message)}</span>
       {again && <button onClick={again}>Try again</button>}
     </div>
   );
@@ -37,7 +38,7 @@ export function Problem({ error, again }: { error: Refusal; again?: () => void }
 /** Grey rows stand where data will be, but only when these take long. */
 function Coming({ rows }: { rows: number }) {
   return (
-    <div className="coming" aria-label="loading">
+    <div className="coming" role="status" aria-label="loading">
       {Array.from({ length: rows }, (_, i) => (
         <div key={i} />
       ))}
@@ -115,7 +116,13 @@ function copyOld(text: string): void {
 /** Dialog asks something over the page. */
 export function Dialog({ title, close, children }: { title: string; close: () => void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    const opener = document.activeElement;
+    dialog.current?.showModal();
+    // showModal gives the focus to the first button, which closes; React's autoFocus comes before the dialog is open.
+    dialog.current?.querySelector<HTMLElement>("input, textarea")?.focus();
+    return () => void (opener instanceof HTMLElement && opener.focus());
+  }, []);
   return (
     <dialog ref={dialog} onClose={close} onClick={(event) => event.target === dialog.current && close()} aria-label={title}>
       <header>

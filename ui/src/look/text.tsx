@@ -38,7 +38,7 @@ export function visible(text: string): ReactNode {
 /** Text is a short text of users: a name, a message. */
 export function Text({ children, className }: { children: string | undefined; className?: string }) {
   return (
-    <bdi className={className} title={children && children.length > 40 ? children : undefined}>
+    <bdi className={className} title={children && children.length > 20 ? children : undefined}>
       {visible((children ?? "").replaceAll("\n", " ↵ "))}
     </bdi>
   );
@@ -58,7 +58,7 @@ export function Long({ children, tail = false }: { children: string; tail?: bool
     </button>
   );
   return (
-    <div className="long">
+    <div className="long" tabIndex={shown.length > 600 ? 0 : undefined}>
       {tail && more}
       <pre dir="auto">{visible(shown)}</pre>
       {!tail && more}

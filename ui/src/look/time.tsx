@@ -1,4 +1,5 @@
 import { useEffect, useState } from "react";
+import { count } from "./count";
 
 /** Times of the API are microseconds since 1970 in a text: more digits than a number keeps. */
 export type Micros = string | undefined;
@@ -42,8 +43,8 @@ export function lasting(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`;
   if (ms < 59_950) return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
   if (ms < 3_600_000) return `${Math.round(ms / 60_000)} min`;
-  if (ms < 86_400_000) return `${Math.floor(ms / 3_600_000)} h ${Math.round((ms % 3_600_000) / 60_000)} min`;
-  return `${Math.round(ms / 86_400_000)} days`;
+  if (ms < 86_400_000) return `${Math.floor(ms / 3_600_000)} h ${Math.floor((ms % 3_600_000) / 60_000)} min`;
+  return count(Math.round(ms / 86_400_000), "day");
 }
 
 /** useNow is the time now, every so often. */
@@ -60,9 +61,10 @@ export function useNow(every = 1000): number {
 export function Since({ at, ago = false }: { at: Micros; ago?: boolean }) {
   const now = useNow();
   if (!known(at)) return null;
+  const seconds = Math.max(0, Math.floor((now - millis(at)) / 1000));
   return (
     <time dateTime={new Date(millis(at)).toISOString()} title={exact(at)}>
-      {lasting(Math.max(0, Math.floor((now - millis(at)) / 1000) * 1000))}
+      {seconds < 60 ? `${seconds} s` : lasting(1000 * seconds)}
       {ago && " ago"}
     </time>
   );

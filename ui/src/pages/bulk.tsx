@@ -31,11 +31,13 @@ interface Job {
   /** After the numbers, when it is over: sent again. */
   past: string;
   danger?: boolean;
+  /** How many go to work at once. */
+  together?: number;
   close: () => void;
 }
 
 /** Bulk does something to all that match: first it says what would become of them, then how far it is. */
-export function Bulk({ title, collect, would: trying, work, question, verb, past, danger = false, close }: Job) {
+export function Bulk({ title, collect, would: trying, work, question, verb, past, danger = false, together, close }: Job) {
   const [ids, setIds] = useState<string[]>();
   const [found, setFound] = useState(0);
   const [would, setWould] = useState<Progress>();
@@ -59,7 +61,7 @@ export function Bulk({ title, collect, would: trying, work, question, verb, past
   const start = async () => {
     setState("working");
     try {
-      await each(ids ?? [], setProgress, work, stop.current.signal);
+      await each(ids ?? [], setProgress, work, stop.current.signal, together);
     } catch (e) {
       if (!stop.current.signal.aborted) setError(told(e));
     }
@@ -123,11 +125,11 @@ function Refused({ of, title }: { of: Map<string, number>; title: string }) {
 }
 
 /** each takes ids in their order, as many at once as the API does, and tells how far it is. */
-async function each(ids: string[], tell: (progress: Progress) => void, work: (ids: string[]) => Promise<Done[]>, signal: AbortSignal): Promise<Progress> {
+async function each(ids: string[], tell: (progress: Progress) => void, work: (ids: string[]) => Promise<Done[]>, signal: AbortSignal, together = atOnce): Promise<Progress> {
   let progress: Progress = { done: 0, refused: new Map() };
   tell(progress);
-  for (let at = 0; at < ids.length && !signal.aborted; at += atOnce) {
-    const outcomes = await work(ids.slice(at, at + atOnce));
+  for (let at = 0; at < ids.length && !signal.aborted; at += together) {
+    const outcomes = await work(ids.slice(at, at + together));
     const refused = new Map(progress.refused);
     let { done } = progress;
     for (const { error } of outcomes) {

@@ -1,10 +1,10 @@
 import { useState, type ReactNode } from "react";
 import { ask, told, type Refusal } from "../api/ask";
-import type { CallInfo } from "../api/messages";
+import type { CallInfo, Explanation, FlowSocket } from "../api/messages";
 import { asData, CallLink, ended, firstLine, SocketLink, stateOf, Where } from "../look/call";
 import { Act } from "../look/act";
 import { Copy, Problem, shellQuote, Shown, State } from "../look/parts";
-import { Long, Text, Value } from "../look/text";
+import { Text, Value } from "../look/text";
 import { between, Since, Time } from "../look/time";
 import { refresh, useLive } from "../live/live";
 import { choose, go, href, Link, usePlace } from "../place";
@@ -13,6 +13,11 @@ import { Tree } from "../workflow/view";
 import { Log } from "./log";
 import { SendDialog } from "./send";
 import { Timeline } from "./timeline";
+import { shortCommit } from "../code/commit";
+import { sure } from "../look/sure";
+import { CompareCalls } from "./call-compare";
+import { Cure, Frames, useSocket } from "./call-links";
+import { Traceback } from "../look/traceback";
 
 /** Call is one call: what became of it, attempt by attempt, and what it waits for. */
 export function Call({ id }: { id: string }) {
@@ -22,6 +27,8 @@ export function Call({ id }: { id: string }) {
 
 function Whole({ call }: { call: CallInfo }) {
   const tab = usePlace().query.get("tab") ?? "";
+  const why = useLive("Tasks/Explain", ended(call.state) ? undefined : { id: call.id }, 1000).data;
+  const socket = useSocket(call);
   const run = call.tracking || call.id;
   return (
     <section>
@@ -33,33 +40,33 @@ function Whole({ call }: { call: CallInfo }) {
         <span className="id muted" title={call.id}>
           {call.id}
         </span>
-        <Actions call={call} />
+        <Actions call={call} socket={socket} />
       </header>
       {call.error && (
         <p className="headline bad">
           <b>{call.error.type}</b> <Text>{firstLine(call.error.message)}</Text>
         </p>
       )}
-      {!ended(call.state) && <Why id={call.id ?? ""} />}
-      {!call.isWorkflow && <Timeline call={call} />}
+      {!ended(call.state) && <Why why={why} socket={socket} />}
+      {!call.isWorkflow && <Timeline call={call} cause={why?.cause} />}
       <div className="tabs" role="tablist">
-        {(call.isWorkflow ? [["", "Parts"], ["details", "Details"], ["run", "Run"]] : [["", "Details"], ["log", "Log"], ["run", "Run"]]).map(([key = "", name]) => (
+        {(call.isWorkflow ? [["", "Parts"], ["details", "Details"], ["run", "Provenance"]] : [["", "Details"], ["log", "Log"], ["run", "Provenance"], ["compare", "Compare"]]).map(([key = "", name]) => (
           <button key={key} role="tab" aria-selected={tab === key} onClick={() => choose({ tab: key }, true)}>
             {name}
           </button>
         ))}
       </div>
       {tab === "log" && <Log id={call.id ?? ""} over={ended(call.state)} />}
+      {tab === "compare" && <CompareCalls call={call} />}
       {tab === "run" && <Run run={run ?? ""} of={call.id ?? ""} />}
       {tab === "" && call.isWorkflow && <Tree call={call} />}
-      {(tab === "details" || (tab === "" && !call.isWorkflow)) && <Details call={call} />}
+      {(tab === "details" || (tab === "" && !call.isWorkflow)) && <Details call={call} socket={socket} />}
     </section>
   );
 }
 
 /** Why says what a call waits for, and leads there. */
-function Why({ id }: { id: string }) {
-  const { data: why } = useLive("Tasks/Explain", { id }, 1000);
+function Why({ why, socket }: { why: Explanation | undefined; socket: FlowSocket | undefined }) {
   if (!why?.text) return null;
   return (
     <p className={`headline ${why.cause === "running" ? "busy" : "warn"}`}>
@@ -82,25 +89,25 @@ function Why({ id }: { id: string }) {
           <Link to={href("/flow", { at: why.target })}>Go to {why.target}</Link>
         </>
       )}
+      {socket && <Cure cause={why.cause} socket={socket} />}
     </p>
   );
 }
 
-function Actions({ call }: { call: CallInfo }) {
+function Actions({ call, socket }: { call: CallInfo; socket: FlowSocket | undefined }) {
   const [sending, setSending] = useState(false);
   const [error, setError] = useState<Refusal>();
   const over = ended(call.state);
   const cancel = () => {
-    if (!confirm("Cancel this call? What it has done until now stays done.")) return;
     ask("Tasks/CancelCall", { id: call.id ?? "", reason: "in the web UI" }).then(refresh, (e: unknown) => setError(told(e)));
   };
-  const command = `flowcli run ${shellQuote(call.socket ?? "")} --data ${shellQuote(asData(call.arguments))}`;
+  const command = `flowcli run ${shellQuote(call.socket ?? "")} --data ${shellQuote(asData(call.arguments, socket))}`;
   return (
     <div className="actions">
-      {call.isWorkflow ? <Steer call={call} /> : over ? <Act right="RUN_TASK" on={call.socket} className="main" onClick={() => setSending(true)}>Send again…</Act> : <Act right="CANCEL_TASK" on={call.socket} onClick={cancel}>Cancel</Act>}
+      {call.isWorkflow ? <Steer call={call} /> : over ? <Act right="RUN_TASK" on={call.socket} className="main" aria-keyshortcuts="r" onClick={() => setSending(true)}>Send again…</Act> : <Act right="CANCEL_TASK" on={call.socket} onClick={() => sure("Cancel this call?", "What it has done until now stays done.", "Cancel it", cancel)}>Cancel</Act>}
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
       {!call.isWorkflow && <Copy text={command} label="Copy as command" />}
-      {sending && <SendDialog socket={call.socket ?? ""} data={asData(call.arguments)} close={() => setSending(false)} sent={(id) => go(href(`/calls/${id}`))} />}
+      {sending && <SendDialog socket={call.socket ?? ""} data={asData(call.arguments, socket)} close={() => setSending(false)} sent={(id) => go(href(`/calls/${id}`))} />}
       {error && <Problem error={error} />}
     </div>
   );
@@ -115,12 +122,12 @@ function Row({ name, children }: { name: string; children: ReactNode }) {
   );
 }
 
-function Details({ call }: { call: CallInfo }) {
+function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefined }) {
   return (
     <div className="columns">
       <dl className="details">
         <Row name="Arguments">
-          <Value json={call.arguments ? asData(call.arguments) : "[]"} />
+          <Value json={call.arguments ? asData(call.arguments, socket) : "[]"} />
         </Row>
         {call.state === "finished" && (
           <Row name="Result">
@@ -134,7 +141,8 @@ function Details({ call }: { call: CallInfo }) {
         )}
         {call.error && (
           <Row name="Error">
-            <Long>{call.error.traceback || `${call.error.type}: ${call.error.message}`}</Long>
+            <Traceback>{call.error.traceback || `${call.error.type}: ${call.error.message}`}</Traceback>
+            {socket && <Frames call={call} socket={socket} />}
           </Row>
         )}
       </dl>
@@ -163,7 +171,9 @@ function Details({ call }: { call: CallInfo }) {
         )}
         {call.commit && (
           <Row name="Code">
-            <span className="id">{call.commit.slice(0, 12)}</span>
+            <Link className="id" to={href("/code", { name: socket?.processor, fn: socket?.function, commit: call.commit })}>
+              {shortCommit(call.commit)}
+            </Link>
           </Row>
         )}
       </dl>
@@ -208,7 +218,7 @@ function RunTable({ calls, of, more }: { calls: CallInfo[]; of: string; more: st
   const depth = new Map<string, number>();
   for (const call of calls) depth.set(call.id ?? "", call.parent && depth.has(call.parent) ? (depth.get(call.parent) ?? 0) + 1 : 0);
   return (
-    <>
+    <div className="scroll">
       <table>
         <tbody>
           {calls.map((call) => (
@@ -230,7 +240,7 @@ function RunTable({ calls, of, more }: { calls: CallInfo[]; of: string; more: st
           ))}
         </tbody>
       </table>
-      {more && <Link to={more}>The whole run</Link>}
-    </>
+      {more && <p className="more"><Link to={more}>The whole run</Link></p>}
+    </div>
   );
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { createContext, useContext, useEffect, useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import type { CallInfo, FindCallsRequest, ListCallsRequest, ListCallsResponse } from "../api/messages";
 import { CallLink, ended, Outcome, stateOf, Where } from "../look/call";
@@ -8,20 +8,24 @@ import { Text } from "../look/text";
 import { between, exact, Since, Time } from "../look/time";
 import { useLive } from "../live/live";
 import { choose, href, Link, usePlace } from "../place";
-import { SinceFilter, SocketFilter } from "../look/choice";
-import { CancelAll } from "./calls-cancel";
+import { Named, SinceFilter, SocketFilter } from "../look/choice";
+import { CallActions } from "./calls-actions";
 import { Found } from "./calls-find";
+import { useSteady } from "./calls-steady";
 
 const page = 50;
 const states = ["running", "queued", "waiting", "finished", "failed", "expired", "cancelled"];
-const over = ["finished", "failed", "expired", "cancelled"];
+
+/** Selection gives the tables within it a box to tick in each row. */
+const Selection = createContext<{ selected: CallInfo[]; select: (calls: CallInfo[]) => void } | undefined>(undefined);
 
 /** Calls lists calls, the latest first. What is chosen stands in the address. */
 export function Calls() {
   const { query } = usePlace();
   const chosen = (name: string): string => query.get(name) ?? "";
   const [state, socket, run, text, type, since, until] = [chosen("state"), chosen("socket"), chosen("run"), chosen("text"), chosen("type"), chosen("since"), chosen("until")];
-  const [cancelling, setCancelling] = useState(false);
+  const [selected, select] = useState<CallInfo[]>([]);
+  useEffect(() => select([]), [query.toString()]);
   const list: ListCallsRequest = { rows: page, results: true, ascend: chosen("order") === "oldest" };
   if (state === "unfinished") list.unfinished = true;
   else if (state) list.states = state.split(",");
@@ -42,13 +46,7 @@ export function Calls() {
       <header className="title">
         <h1>Calls</h1>
         <Find text={text} />
-        <div className="actions">
-          {!over.includes(state) && (
-            <button onClick={() => setCancelling(true)} disabled={!!listed && !listed.calls?.length} title="All that match and have not ended, not only those that are shown">
-              Cancel {filtered ? "what matches" : "all"}…
-            </button>
-          )}
-        </div>
+        <CallActions meant={{ list, find, selected }} filtered={filtered} none={!!listed && !listed.calls} />
       </header>
       <div className="filters">
         <div className="segments" role="group" aria-label="State">
@@ -61,16 +59,10 @@ export function Calls() {
         <SinceFilter value={since} />
         <SocketFilter value={socket} />
         {run && <Chip name="run" leave={{ run: "" }}>{`…${run.slice(-6)}`}</Chip>}
-        {type && <Chip leave={{ type: "" }}>{type}</Chip>}
+        <Named label="Error" value={type} choose={(chosen) => choose({ type: chosen })} />
         {until && <Chip name="before" leave={{ until: "" }}>{exact(until).slice(0, 16)}</Chip>}
-        {!find && (
-          <button className="quiet" onClick={() => choose({ order: list.ascend ? "" : "oldest" })}>
-            {list.ascend ? "Oldest first ↑" : "Latest first ↓"}
-          </button>
-        )}
       </div>
-      {find ? <Found request={find} /> : <Listed request={list} filtered={filtered} />}
-      {cancelling && <CancelAll list={list} find={find} close={() => setCancelling(false)} />}
+      <Selection value={{ selected, select }}>{find ? <Found request={find} /> : <Listed key={JSON.stringify(list)} request={list} filtered={filtered} />}</Selection>
     </section>
   );
 }
@@ -99,23 +91,28 @@ function Find({ text }: { text: string }) {
 function Listed({ request, filtered }: { request: ListCallsRequest; filtered: boolean }) {
   const [older, setOlder] = useState<CallInfo[]>([]);
   const [next, setNext] = useState<string>();
-  const live = useLive("Tasks/ListCalls", request, 2000);
-  const shown = JSON.stringify(request);
-  useEffect(() => {
-    setOlder([]);
-    setNext(undefined);
-  }, [shown]);
+  const { live, newer, showNewer } = useSteady(request);
   return (
     <Shown live={live} rows={10}>
       {(data) =>
         data.calls?.length ? (
           <>
+            <div className="above">
+              <span className="muted">{kept(data)}</span>
+              {newer && (
+                <button className="chip newer" onClick={() => (setOlder([]), setNext(undefined), showNewer())}>
+                  ↑ {newer} newer
+                </button>
+              )}
+              <button className="quiet" onClick={() => choose({ order: request.ascend ? "" : "oldest" })}>
+                {request.ascend ? "Oldest first ↑" : "Latest first ↓"}
+              </button>
+            </div>
             <CallTable calls={[...data.calls, ...older.filter((old) => !data.calls?.some((call) => call.id === old.id))]} />
             <More request={request} token={next ?? data.nextPageToken} found={(calls, token) => (setOlder([...older, ...calls]), setNext(token))} />
-            <p className="muted">{kept(data)}</p>
           </>
         ) : (
-          <None filtered={filtered} gates={data.atGates} socket={request.socket ?? ""} />
+          <None filtered={filtered} gates={data.atGates} request={request} />
         )
       }
     </Shown>
@@ -128,11 +125,17 @@ function kept(data: ListCallsResponse): string {
 }
 
 export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?: string }) {
+  const { selected = [], select } = useContext(Selection) ?? {};
   return (
     <div className="scroll">
       <table className="calls">
         <thead>
           <tr>
+            {select && (
+              <th className="tick">
+                <span className="hidden">Selected</span>
+              </th>
+            )}
             <th>State</th>
             <th>Call</th>
             <th>{what}</th>
@@ -144,6 +147,14 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
         <tbody>
           {calls.map((call) => (
             <tr key={call.id}>
+              {select && (
+                <td className="tick">
+                  <input
+                    type="checkbox" aria-label="Select this call" checked={selected.some(({ id }) => id === call.id)}
+                    onChange={(event) => select(event.target.checked ? [...selected, call] : selected.filter(({ id }) => id !== call.id))}
+                  />
+                </td>
+              )}
               <td>
                 <State of={stateOf(call)} />
               </td>
@@ -189,7 +200,7 @@ function More({ request, token, found }: { request: ListCallsRequest; token: str
   );
 }
 
-function None({ filtered, gates, socket }: { filtered: boolean; gates: string | undefined; socket: string }) {
+function None({ filtered, gates, request }: { filtered: boolean; gates: string | undefined; request: ListCallsRequest }) {
   if (!filtered) {
     return (
       <Empty title="Nothing has been called yet">
@@ -202,10 +213,19 @@ function None({ filtered, gates, socket }: { filtered: boolean; gates: string | 
       {gates && Number(gates) > 0 && (
         <p>
           But {count(gates, "message waits", "messages wait")} at gates for others:{" "}
-          <Link to={href("/flow", { at: socket })}>see what is missing</Link>.
+          <Link to={href("/flow", { at: request.socket })}>see what is missing</Link>.
         </p>
       )}
+      {(request.states || request.unfinished) && <Without filter="state" words="in any state" request={{ ...request, states: undefined, unfinished: undefined }} />}
+      {request.socket && <Without filter="socket" words="at any socket" request={{ ...request, socket: undefined }} />}
+      {request.since && <Without filter="since" words="at any time" request={{ ...request, since: undefined }} />}
       <button onClick={() => choose({ state: "", socket: "", run: "", since: "" })}>Show all calls</button>
     </Empty>
   );
+}
+
+/** Without says how many calls one filter leaves out. */
+function Without({ filter, words, request }: { filter: string; words: string; request: ListCallsRequest }) {
+  const total = useLive("Tasks/ListCalls", { ...request, rows: 1, results: false }, 10_000).data?.total;
+  return total && <button onClick={() => choose({ [filter]: "" })}>{`${count(total, "call")} ${words}`}</button>;
 }

@@ -13,8 +13,8 @@ export function EditDialog({ letter, close }: { letter: DeadInfo; close: () => v
   const [error, setError] = useState<Refusal>();
   const [busy, setBusy] = useState(false);
   useEffect(() => {
-    ask("Tasks/GetDead", { id }).then(
-      ({ call, message }) => setText(message ? fromBase64(call?.arguments?.positional?.[0]) : asData(call?.arguments)),
+    Promise.all([ask("Tasks/GetDead", { id }), ask("Objects/Topology", { text: letter.call?.socket })]).then(
+      ([{ call, message }, { sockets }]) => setText(message ? fromBase64(call?.arguments?.positional?.[0]) : asData(call?.arguments, sockets?.find(({ name }) => name === call?.socket))),
       (e: unknown) => setError(told(e)),
     );
   }, [id]);

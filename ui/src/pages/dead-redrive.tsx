@@ -3,7 +3,8 @@ import type { ListDeadRequest } from "../api/messages";
 import { Bulk, type Done } from "./bulk";
 import { collect } from "./dead-collect";
 
-const redrive = async (ids: string[], dryRun: boolean): Promise<Done[]> => (await ask("Tasks/RedriveDead", { ids, dryRun })).redriven ?? [];
+export const redrive = async (ids: string[], dryRun: boolean): Promise<Done[]> =>
+  ((await ask("Tasks/RedriveDead", { ids, dryRun })).redriven ?? []).map((one) => (one.duplicate ? { error: { reason: "it was sent again before" } } : one));
 
 async function dropped(ids: string[]): Promise<Done[]> {
   const gone = new Set((await ask("Tasks/DropDead", { ids })).dropped);

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { DeadInfo, ListDeadRequest } from "../api/messages";
+import type { DeadGroup, DeadInfo, ListDeadRequest } from "../api/messages";
 import { useLive } from "../live/live";
 import { CallLink, firstLine } from "../look/call";
 import { SocketFilter } from "../look/choice";
@@ -9,9 +9,9 @@ import { Text } from "../look/text";
 import { exact, millis, Time } from "../look/time";
 import { choose, href, Link, usePlace } from "../place";
 import { EditDialog } from "./dead-edit";
-import { groupDead, type Group } from "./dead-groups";
 import { Patch } from "./dead-patch";
 import { Redrive } from "./dead-redrive";
+import { count } from "../look/count";
 
 const dayMillis = 86_400_000;
 
@@ -21,7 +21,7 @@ interface Doing {
   filter: ListDeadRequest;
 }
 
-type DoTo = (what: Doing["what"], group: Group) => void;
+type DoTo = (what: Doing["what"], group: DeadGroup) => void;
 
 /** Dead shows what failed, by reason, and sends it again: all that match, not only what is shown. */
 export function Dead() {
@@ -31,7 +31,7 @@ export function Dead() {
   if (socket) filter.socket = socket;
   if (type) filter.type = type;
   if (since) filter.since = since;
-  const live = useLive("Tasks/ListDead", { ...filter, rows: 256 }, 3000);
+  const live = useLive("Tasks/SummarizeDead", filter, 3000);
   const [redriving, setRedriving] = useState<Doing>();
   const midnight = new Date().setHours(0, 0, 0, 0);
   const times: [string, string][] = [["", "any time"], [`${midnight}000`, "today"], [`${midnight - 6 * dayMillis}000`, "7 days"]];
@@ -39,11 +39,12 @@ export function Dead() {
     <section>
       <header className="title">
         <h1>Failed</h1>
+        {live.data?.total && <span className="muted">{live.data.more && "more than "}{count(live.data.total, "dead letter")}</span>}
         <div className="actions">
-          <Act right="RUN_TASK" on={socket} className="main" disabled={!live.data?.letters?.length} onClick={() => setRedriving({ what: "send", filter })}>
+          <Act right="RUN_TASK" on={socket} className="main" aria-keyshortcuts="r" disabled={!live.data?.total} onClick={() => setRedriving({ what: "send", filter })}>
             Send again…
           </Act>
-          <Act right="CANCEL_TASK" on={socket} disabled={!live.data?.letters?.length} onClick={() => setRedriving({ what: "drop", filter })}>
+          <Act right="CANCEL_TASK" on={socket} disabled={!live.data?.total} onClick={() => setRedriving({ what: "drop", filter })}>
             Drop…
           </Act>
         </div>
@@ -66,12 +67,12 @@ export function Dead() {
       </div>
       <Shown live={live}>
         {(data) =>
-          data.letters?.length ? (
-            <Groups groups={groupDead(data.letters)} more={!!data.nextPageToken} act={(what, group) => setRedriving({ what, filter: { ...filter, type: group.type, socket: group.socket } })} />
+          data.groups ? (
+            <Groups groups={data.groups} since={since} more={!!data.more} act={(what, group) => setRedriving({ what, filter: { ...filter, type: group.type, socket: group.socket } })} />
           ) : (
             <Empty title={socket || type || since ? "Nothing that failed matches" : "Nothing has failed"}>
               {socket || type || since ? (
-                <button onClick={() => choose({ socket: "", type: "", since: "" })}>Show all that failed</button>
+                <LastOne />
               ) : (
                 <>
                   Calls that fail or expire stay here, to be corrected and sent again. <Link to={href("/calls")}>See all calls</Link>
@@ -87,23 +88,38 @@ export function Dead() {
   );
 }
 
-function Groups({ groups, more, act }: { groups: Group[]; more: boolean; act: DoTo }) {
-  const [open, setOpen] = useState<string>();
-  const at = groups.length === 1 ? groups[0]?.key : open;
+function LastOne() {
+  const last = useLive("Tasks/ListDead", { rows: 1 }, 5000).data?.letters?.[0];
   return (
     <>
-      {groups.map((group) => (
+      {last && (
+        <p>
+          The last one failed at <Text>{last.call?.socket}</Text>, <Time at={last.died} />.
+        </p>
+      )}
+      <button onClick={() => choose({ socket: "", type: "", since: "" })}>Show all that failed</button>
+    </>
+  );
+}
+
+function Groups({ groups, since, more, act }: { groups: DeadGroup[]; since: string; more: boolean; act: DoTo }) {
+  const open = usePlace().query.get("open");
+  const keyed = groups.map((group) => ({ ...group, key: `${group.socket} ${group.type}` }));
+  const at = open ?? keyed[0]?.key;
+  return (
+    <>
+      {keyed.map((group) => (
         <div key={group.key} className="card group">
-          <button className="row" aria-expanded={at === group.key} onClick={() => setOpen(at === group.key ? undefined : group.key)}>
+          <button className="row" aria-expanded={at === group.key} onClick={() => choose({ open: at === group.key ? "none" : group.key }, true)}>
             <b className="number">
-              {group.letters.length}
+              {Number(group.count).toLocaleString()}
               {more ? "+" : ""}
             </b>
             <span className="cause bad">
               <Text>{group.type}</Text>
             </span>
             <span className="wrap">
-              <Text>{group.socket}</Text> <Text className="muted">{group.message}</Text>
+              <Text>{group.socket}</Text> <Text className="muted">{firstLine(group.message)}</Text>
             </span>
             <span className="muted number">
               {millis(group.last) - millis(group.first) > 1000 && (
@@ -114,28 +130,30 @@ function Groups({ groups, more, act }: { groups: Group[]; more: boolean; act: Do
               <Time at={group.last} />
             </span>
           </button>
-          {at === group.key && <Letters group={group} alone={groups.length === 1} act={act} />}
+          {at === group.key && <Letters group={group} since={since} alone={groups.length === 1} act={act} />}
         </div>
       ))}
-      {more && <p className="muted">These are the latest 256. Send again and Drop mean all that match.</p>}
+      {more && <p className="muted">Only the latest 10,000 are counted. Send again and Drop mean all that match.</p>}
     </>
   );
 }
 
-function Letters({ group, alone, act }: { group: Group; alone: boolean; act: DoTo }) {
+function Letters({ group, since, alone, act }: { group: DeadGroup; since: string; alone: boolean; act: DoTo }) {
+  const { letters = [], nextPageToken } = useLive("Tasks/ListDead", { socket: group.socket, type: group.type, ...(since && { since }), rows: 50 }, 3000).data ?? {};
   const [editing, setEditing] = useState<DeadInfo>();
   return (
     <div className="scroll">
       <div className="filters inner">
-        {!alone && <button onClick={() => choose({ type: group.type, socket: group.socket })}>Only these</button>}
+        {!alone && <button onClick={() => choose({ open: "", type: group.type, socket: group.socket })}>Only these</button>}
         <Act right="RUN_TASK" on={group.socket} onClick={() => act("send", group)}>
           Send these again…
         </Act>
-        {!group.letters[0]?.call?.isWorkflow && (
+        {!group.isWorkflow && (
           <Act right="RUN_TASK" on={group.socket} onClick={() => act("correct", group)} title="Change an argument of all of these">
             Correct these…
           </Act>
         )}
+        {nextPageToken && <span className="muted">The latest {letters.length} are listed; the buttons mean all.</span>}
       </div>
       <table>
         <thead>
@@ -150,7 +168,7 @@ function Letters({ group, alone, act }: { group: Group; alone: boolean; act: DoT
           </tr>
         </thead>
         <tbody>
-          {group.letters.slice(0, 100).map((letter) => (
+          {letters.map((letter) => (
             <tr key={letter.call?.id}>
               <td>
                 <CallLink id={letter.call?.id} />

@@ -1,7 +1,6 @@
-import { useMemo } from "react";
-import type { CallInfo, FlowSocket, ListDeadResponse, TopologyResponse } from "../api/messages";
+import type { CallInfo, DeadSummary, FlowSocket, TopologyResponse } from "../api/messages";
 import { useLive } from "../live/live";
-import { SocketLink, Where } from "../look/call";
+import { firstLine, SocketLink, Where } from "../look/call";
 import { causeText, causeTone, causeWord } from "../look/cause";
 import { Chart } from "../look/chart";
 import { count } from "../look/count";
@@ -11,8 +10,11 @@ import { Text } from "../look/text";
 import { Since, Time } from "../look/time";
 import { href, Link } from "../place";
 import { CallTable } from "./calls";
-import { groupDead } from "./dead-groups";
+import { useFailedToday } from "./dead-today";
+import { Now } from "./home-now";
 import { Quickstart } from "./quickstart";
+import { jamBehind } from "../flow/press";
+import { toGo } from "../look/rate";
 
 /** Home says what waits and why, and what failed today. */
 export function Home() {
@@ -21,15 +23,14 @@ export function Home() {
 }
 
 function Overview() {
-  const waiting = useLive("Objects/Topology", { waiting: true, rows: 20 }, 2000);
+  const waiting = useLive("Objects/Topology", { waiting: true, rows: 20, rates: true }, 2000);
   const awaiting = useLive("Tasks/ListCalls", { awaiting: true, rows: 5 }, 3000);
-  const midnight = useMemo(() => new Date().setHours(0, 0, 0, 0), []);
-  const since = `${midnight}000`;
-  const dead = useLive("Tasks/ListDead", { since, rows: 256 }, 5000);
+  const { since, live: dead } = useFailedToday();
   const latest = useLive("Tasks/ListCalls", { rows: 10, results: true }, 2000);
   return (
     <>
       <h1 className="hidden">Home</h1>
+      <Now />
       <div className="halves">
         <section className="card">
           <Shown live={waiting}>{(data) => <Waiting data={data} asked={awaiting.data?.calls ?? []} />}</Shown>
@@ -37,11 +38,11 @@ function Overview() {
         <section className="card">
           <Shown live={dead}>{(data) => <Failed data={data} since={since} />}</Shown>
         </section>
+        <section className="card">
+          <h2 className="hidden">What ended</h2>
+          <Chart />
+        </section>
       </div>
-      <section className="card">
-        <h2 className="hidden">What ended</h2>
-        <Chart />
-      </section>
       <section>
         <header className="title">
           <h2>Latest calls</h2>
@@ -70,6 +71,7 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
   const network = useLive("Objects/GetNetwork", {}, 3000).data;
   const unknown = (network?.groups ?? []).filter((group) => silent(network, group)).map(({ group }) => group);
   const total = sockets.reduce((sum, socket) => sum + waits(socket), 0) + asked.length;
+  const jams = new Set(sockets.filter((s) => s.oldest?.cause === "blocked").map((s) => jamBehind(s.name ?? "", sockets)));
   const others = Number(data.total ?? 0) - sockets.length;
   return (
     <>
@@ -84,9 +86,29 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
       )}
       {total === 0 && unknown.length === 0 && <p className="muted">Each call that was sent runs, or has ended.</p>}
       <ul className="causes">
+        {sockets.map((socket) => (
+          <li key={socket.id}>
+            <Link className="figure" to={href("/calls", { socket: socket.name, state: socket.figures?.queued ? "queued" : "waiting", order: "oldest" })}>
+              {waits(socket).toLocaleString()}
+            </Link>
+            <span className={`cause ${causeTone(socket.oldest?.cause)}`}>{causeWord(socket.oldest?.cause)}</span>
+            <span className="wrap">
+              <SocketLink name={socket.name} />
+              {jams.has(socket.name ?? "") && <span className="badge">bottleneck</span>}
+              <br />
+              <Text className="muted">{causeText(socket.oldest?.cause, socket.oldest?.text ?? "it was about to run when this was read")}</Text>
+              {toGo(socket) && <span className="muted">; {toGo(socket)}</span>}
+            </span>
+            <span className="number muted">
+              <Since at={socket.oldest?.since} />
+            </span>
+          </li>
+        ))}
         {asked.map((call) => (
           <li key={call.id}>
-            <b className="number">1</b>
+            <Link className="figure" to={href(`/calls/${call.id}`)}>
+              1
+            </Link>
             <span className="cause warn">asks</span>
             <span className="wrap">
               <Where of={call} />
@@ -100,47 +122,35 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
             </span>
           </li>
         ))}
-        {sockets.map((socket) => (
-          <li key={socket.id}>
-            <b className="number">{waits(socket).toLocaleString()}</b>
-            <span className={`cause ${causeTone(socket.oldest?.cause)}`}>{causeWord(socket.oldest?.cause)}</span>
-            <span className="wrap">
-              <SocketLink name={socket.name} />
-              <br />
-              <Text className="muted">{causeText(socket.oldest?.cause, socket.oldest?.text ?? "it was about to run when this was read")}</Text>
-            </span>
-            <span className="number muted">
-              <Since at={socket.oldest?.since} />
-            </span>
-          </li>
-        ))}
       </ul>
-      {others > 0 && <p className="muted">and {count(others, "more socket")} where calls have waited for less long</p>}
+      {others > 0 && <Link to={href("/flow", { as: "table", sort: "Wait" })}>and {count(others, "more socket")} where calls have waited for less long</Link>}
     </>
   );
 }
 
-function Failed({ data, since }: { data: ListDeadResponse; since: string }) {
-  const groups = groupDead(data.letters ?? []);
-  const count = data.letters?.length ?? 0;
+function Failed({ data, since }: { data: DeadSummary; since: string }) {
+  const groups = data.groups ?? [];
+  const count = Number(data.total ?? 0);
   return (
     <>
       <header className="title">
-        <h2>{count === 0 ? "Nothing failed today" : `${count}${data.nextPageToken ? " or more" : ""} failed today`}</h2>
+        <h2>{count === 0 ? "Nothing failed today" : `${count.toLocaleString()}${data.more ? " or more" : ""} failed today`}</h2>
         {count === 0 ? <Link to={href("/dead")}>What failed before</Link> : <Link to={href("/dead", { since })}>See why, and send again</Link>}
       </header>
       {count === 0 && <p className="muted">Calls that fail stay, so that they can be corrected and sent again.</p>}
       <ul className="causes">
         {groups.slice(0, 8).map((group) => (
-          <li key={group.key}>
-            <b className="number">{group.letters.length}</b>
+          <li key={group.call}>
+            <Link className="figure" to={href("/dead", { since, type: group.type, socket: group.socket })}>
+              {Number(group.count).toLocaleString()}
+            </Link>
             <Link to={href("/dead", { since, type: group.type, socket: group.socket })} className="cause bad">
               <Text>{group.type}</Text>
             </Link>
             <span className="wrap">
-              <Where of={group.letters[0]?.call} />
+              <Where of={{ id: group.call, socket: group.socket, isWorkflow: group.isWorkflow }} />
               <br />
-              <Text className="muted">{group.message}</Text>
+              <Text className="muted">{firstLine(group.message)}</Text>
             </span>
             <span className="number muted">
               <Time at={group.last} />

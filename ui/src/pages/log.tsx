@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { useEffect, useState, useSyncExternalStore } from "react";
 import { told, type Refusal } from "../api/ask";
 import { follow } from "../api/follow";
 import { Empty, Problem } from "../look/parts";
@@ -7,11 +7,20 @@ import { Long } from "../look/text";
 /** A page keeps the end of a long log: the whole is in `flowcli task logs`. */
 const most = 2_000_000;
 
+function onVisibility(hear: () => void): () => void {
+  document.addEventListener("visibilitychange", hear);
+  return () => document.removeEventListener("visibilitychange", hear);
+}
+
 /** Log shows what a call's attempts print, as it comes. */
 export function Log({ id, over }: { id: string; over: boolean }) {
   const [logs, setLogs] = useState<Map<number, string>>();
   const [error, setError] = useState<Refusal>();
+  // A stream takes one of the six connections that all tabs share: only a tab in sight holds one.
+  const seen = useSyncExternalStore(onVisibility, () => !document.hidden);
   useEffect(() => {
+    if (!seen) return;
+    setError(undefined);
     const stop = new AbortController();
     const read = async () => {
       let now = new Map<number, string>();
@@ -26,7 +35,7 @@ export function Log({ id, over }: { id: string; over: boolean }) {
     };
     read().catch((e: unknown) => !stop.signal.aborted && setError(told(e)));
     return () => stop.abort();
-  }, [id]);
+  }, [id, seen]);
   if (error) return <Problem error={error} />;
   if (!logs?.size) {
     return <Empty title={over && logs ? "It printed nothing" : "It has printed nothing yet"}>What a function prints stands here, as it comes.</Empty>;

@@ -1,9 +1,8 @@
-import { useState } from "react";
-import { ask, told, type Refusal } from "../api/ask";
+import { ask } from "../api/ask";
 import type { GroupInfo, ListResponse, NetworkInfo, Object as ObjectJSON } from "../api/messages";
-import { refresh, useLive, type Live } from "../live/live";
-import { Command, Problem, Shown, State } from "../look/parts";
-import { Act } from "../look/act";
+import { useLive, type Live } from "../live/live";
+import { Command, Shown, State } from "../look/parts";
+import { Act, useAction } from "../look/act";
 import { count } from "../look/count";
 import { hue } from "../look/hue";
 import { Labels } from "../look/labels";
@@ -11,6 +10,7 @@ import { silent } from "../look/silent";
 import { Text } from "../look/text";
 import { Since } from "../look/time";
 import { href, Link } from "../place";
+import { sure } from "../look/sure";
 
 /** Nodes shows the machines, who has their slots, and where the data are. */
 export function Nodes() {
@@ -31,7 +31,7 @@ export function Nodes() {
             </header>
             <div className="grid">
               {(data.nodes ?? []).map((node) => (
-                <Machine key={node.id} node={node} lost={data.unreachable?.includes(node.name ?? "") ?? false} placed={placed} processors={processors.data?.objects ?? []} />
+                <Machine key={node.id} node={node} others={inService(data, node)} lost={data.unreachable?.includes(node.name ?? "") ?? false} placed={placed} processors={processors.data?.objects ?? []} />
               ))}
             </div>
             {data.nodes?.length === 1 && (
@@ -48,6 +48,8 @@ export function Nodes() {
   );
 }
 
+const inService = ({ nodes = [] }: NetworkInfo, but: ObjectJSON): string[] => nodes.filter((node) => node !== but && node.enabled && node.status === "up").map(({ name = "" }) => name);
+
 /** What keeps functions from the node's files, and from each other's. */
 const isolations: Record<string, string> = {
   user: "functions run as users of their own", others: "functions that are apart run as users of their own", none: "functions run as the node's user",
@@ -59,8 +61,8 @@ const words: Record<string, string> = {
   busy: "runs a call", lending: "its call waits for another's result", idle: "has a CPU that others may take", parked: "has no CPU now", waiting: "waits for a CPU",
 };
 
-function Machine({ node, lost, placed, processors }: { node: ObjectJSON; lost: boolean; placed: Live<ListResponse>; processors: ObjectJSON[] }) {
-  const [error, setError] = useState<Refusal>();
+function Machine({ node, others, lost, placed, processors }: { node: ObjectJSON; others: string[]; lost: boolean; placed: Live<ListResponse>; processors: ObjectJSON[] }) {
+  const { act, problem } = useAction();
   const spec = node.node ?? {};
   const slots = (placed.data?.objects ?? [])
     .filter((d) => d.deployment?.node === node.id)
@@ -74,11 +76,10 @@ function Machine({ node, lost, placed, processors }: { node: ObjectJSON; lost: b
   for (const { processor = "", state = "" } of now) doing.set(processor, [...(doing.get(processor) ?? []), state]);
   const states = slots.map((name) => doing.get(name)?.shift() ?? "");
   const busy = now.filter((slot) => slot.state === "busy").length;
-  const serve = (enabled: boolean) => {
-    if (!enabled && !confirm(`Take ${node.name} out of service? Its ${slots.length} slots go to other nodes; calls that run there are run again elsewhere.`)) return;
-    setError(undefined);
-    ask("Objects/Update", { kind: "KIND_NODE", name: node.name ?? "", object: { kind: "KIND_NODE", enabled }, fields: ["enabled"] }).then(refresh, (e: unknown) => setError(told(e)));
-  };
+  const serve = (enabled: boolean) => act(ask("Objects/Update", { kind: "KIND_NODE", name: node.name ?? "", object: { kind: "KIND_NODE", enabled }, fields: ["enabled"] }));
+  const moves = [...taken].map(([name, n]) => `${count(n, "slot")} of ${name}`).join(", ");
+  const follows = others.length === 0 ? "No other node is in service: all calls will wait." : `What it has goes to ${others.join(", ")}, as far as there is room: ${moves || "no slot"}. Calls that still run here after 10 seconds run again there.`;
+  const forget = () => sure(`Forget ${node.name}?`, "Do this only if it will not come back. The other nodes take over its replicas.", "Forget it", () => act(ask("Objects/Delete", { kind: "KIND_NODE", name: node.name })));
   return (
     <article className="card">
       <header className="title">
@@ -92,12 +93,13 @@ function Machine({ node, lost, placed, processors }: { node: ObjectJSON; lost: b
           </span>
         )}
         <div className="actions">
-          <Act right="START_AGENT" on={node.name} onClick={() => serve(!node.enabled)}>
-            {node.enabled ? "Take out of service" : "Take into service"}
+          {node.status === "down" && <Act right="DELETE_NODE" on={node.name} onClick={forget}>Forget…</Act>}
+          <Act right="START_AGENT" on={node.name} onClick={() => (node.enabled ? sure(`Take ${node.name} out of service?`, follows, "Take it out", () => serve(false)) : serve(true))}>
+            {node.enabled ? "Take out of service…" : "Take into service"}
           </Act>
         </div>
       </header>
-      <div className="slots" aria-label={`${slots.length} slots on ${spec.cpus ?? 0} CPUs`}>
+      <div className="slots" role="img" aria-label={`${slots.length} slots on ${spec.cpus ?? 0} CPUs`}>
         {slots.map((name, i) => (
           <i key={i} title={`${name}${states[i] ? `: ${words[states[i]] ?? states[i]}` : ""}`} className={states[i]} style={{ background: `hsl(${hue(name)} 55% 50%)` }} />
         ))}
@@ -120,13 +122,28 @@ function Machine({ node, lost, placed, processors }: { node: ObjectJSON; lost: b
         {now.length > 0 && <li className="muted">{busy === 0 ? "none runs a call now" : `${count(busy, "runs a call", "run a call")} now`}</li>}
         {!node.enabled && <li className="warn">out of service</li>}
       </ul>
+      {!lost && node.status === "up" && spec.memsize && (
+        <div className="gauges">
+          <label>
+            load <b>{(spec.cpuload ?? 0).toFixed(1)}</b>
+            <progress max={spec.cpus || 1} value={spec.cpuload ?? 0} />
+          </label>
+          <label>
+            memory <b>{Math.round(spec.memused ?? 0)} %</b> of {Math.round(Number(spec.memsize) / 2 ** 30)} GiB
+            <progress max={100} value={spec.memused ?? 0} />
+          </label>
+        </div>
+      )}
       <Labels of={spec.labels} />
-      <p className="muted">
-        {spec.apiAddress} · version {spec.version}
-        {spec.memsize && ` · ${Math.round(Number(spec.memsize) / 2 ** 30)} GiB of memory`}
-        {spec.isolation && ` · ${isolations[spec.isolation] ?? spec.isolation}`}
-      </p>
-      {error && <Problem error={error} />}
+      <dl className="details">
+        <dt>Address</dt>
+        <dd>{spec.apiAddress}</dd>
+        <dt>Version</dt>
+        <dd className="wrap">{spec.version}</dd>
+        {spec.isolation && <dt>Isolation</dt>}
+        {spec.isolation && <dd>{isolations[spec.isolation] ?? spec.isolation}</dd>}
+      </dl>
+      {problem}
     </article>
   );
 }

@@ -8,13 +8,15 @@ import { Act } from "../look/act";
 import { Command, Dialog, Empty, Problem, Shown } from "../look/parts";
 import { Text } from "../look/text";
 import { choose, href, Link, usePlace } from "../place";
+import { useOnce } from "../live/once";
+import { count } from "../look/count";
+import { Since } from "../look/time";
 
 /** Queues shows what they hold, and who takes what is published to them. */
 export function Queues() {
   const name = usePlace().query.get("name") ?? "";
   const queues = useLive("Objects/List", { kind: "KIND_QUEUE", rows: 200 }, 5000);
   const { live: flow } = useDrawn(name ? { queue: name } : {});
-  const bindings = useLive("Objects/List", { kind: "KIND_SOCKET", rows: 1000, ...(name && { filter: `queue=${name}` }) }, 10_000);
   const some = Number(flow.data?.total ?? 0) > (flow.data?.sockets?.length ?? 0);
   return (
     <section>
@@ -33,7 +35,7 @@ export function Queues() {
               {data.objects
                 .filter((queue) => !name || queue.name === name)
                 .map((queue) => (
-                  <Queue key={queue.id} queue={queue} sockets={flow.data?.sockets?.filter((s) => s.queue === queue.name)} bindings={bindings.data?.objects ?? []} some={some} />
+                  <Queue key={queue.id} queue={queue} sockets={flow.data?.sockets?.filter((s) => s.queue === queue.name)} some={some} />
                 ))}
             </div>
           ) : (
@@ -47,10 +49,16 @@ export function Queues() {
   );
 }
 
+/** So many sockets of each queue are shown beside other queues, those where something waits first. */
+const few = 10;
+
 /** Queue is one of them. Of thousands of sockets it has some, until one chooses it. */
-function Queue({ queue, sockets, bindings, some }: { queue: ObjectJSON; sockets: FlowSocket[] | undefined; bindings: ObjectJSON[]; some: boolean }) {
+function Queue({ queue, sockets, some }: { queue: ObjectJSON; sockets: FlowSocket[] | undefined; some: boolean }) {
   const [publishing, setPublishing] = useState(false);
   const spec = queue.queue ?? {};
+  const alone = usePlace().query.has("name");
+  const weight = ({ figures }: FlowSocket): number => Number(!!(figures?.queued || figures?.atGate));
+  const shown = (sockets ?? []).toSorted((a, b) => weight(b) - weight(a)).slice(0, alone ? undefined : few);
   const room = Number(spec.maxLength ?? 0);
   return (
     <article className="card">
@@ -60,7 +68,6 @@ function Queue({ queue, sockets, bindings, some }: { queue: ObjectJSON; sockets:
         </h2>
         <span className="muted">
           {spec.qtype}
-          {room > 0 && `, ${room.toLocaleString()} for each`}
         </span>
         <div className="actions">
           <Act right="RUN_TASK" on={queue.name} onClick={() => setPublishing(true)}>
@@ -68,32 +75,36 @@ function Queue({ queue, sockets, bindings, some }: { queue: ObjectJSON; sockets:
           </Act>
         </div>
       </header>
-      {some ? (
-        <p className="muted">
-          There are more sockets than are shown. <Link to={href("/queues", { name: queue.name })}>Those of this queue</Link>
-        </p>
-      ) : (
-        sockets?.length === 0 && <p className="muted">No socket takes from it.</p>
-      )}
+      {!some && sockets?.length === 0 && <p className="muted">No socket takes from it.</p>}
       <table>
         <tbody>
-          {(sockets ?? []).map((socket) => {
+          {shown.map((socket) => {
             const waiting = Number(socket.figures?.queued ?? 0);
-            const binding = bindings.find((b) => b.id === socket.id)?.socket?.binding;
+            const { binding, inputs, oldest } = socket;
             return (
               <tr key={socket.id}>
                 <td className="wide">
                   <SocketLink name={socket.name} />
                   {spec.qtype !== "fanout" && binding && <span className="muted"> ← {binding}</span>}
+                  {inputs && (
+                    <small className="warn gate">
+                      gate: {inputs.map((input) => `${input.argument} ${input.waiting ? `${input.waiting} there` : "missing"}`).join(", ")}
+                      {oldest?.cause === "gate" && <> for <Since at={oldest.since} /></>}
+                    </small>
+                  )}
                 </td>
                 <td className={`number ${room && waiting >= room ? "bad" : waiting ? "" : "muted"}`}>
-                  {socket.figures ? waiting.toLocaleString() : "?"} wait{room > 0 && waiting >= room && ": full"}
+                  <Link className="plain" to={href("/calls", { socket: socket.name, state: "queued", order: "oldest" })}>
+                    {socket.figures ? waiting.toLocaleString() : "?"} {room > 0 && `of ${room.toLocaleString()} `}wait{room > 0 && waiting >= room && ": full"}
+                  </Link>
                 </td>
               </tr>
             );
           })}
         </tbody>
       </table>
+      {!alone && (some || shown.length < (sockets?.length ?? 0)) && <p><Link to={href("/queues", { name: queue.name })}>All its sockets</Link></p>}
+      {alone && some && <p><Link to={href("/flow", { queue: queue.name, as: "table" })}>Search its other sockets</Link></p>}
       {publishing && <Publish queue={queue} close={() => setPublishing(false)} />}
     </article>
   );
@@ -104,6 +115,7 @@ function Publish({ queue, close }: { queue: ObjectJSON; close: () => void }) {
   const [data, setData] = useState("");
   const [error, setError] = useState<Refusal>();
   const [sent, setSent] = useState<PublishResponse>();
+  const takers = useOnce("Objects/Topology", key ? { queue: queue.name, routingKey: key, rows: 8 } : undefined, { pause: 150 }).data;
   const publish = () => {
     setError(undefined);
     ask("Tasks/Publish", { queue: queue.name ?? "", routingKey: key, ...(data.trim() ? { data } : {}) }).then(
@@ -117,6 +129,9 @@ function Publish({ queue, close }: { queue: ObjectJSON; close: () => void }) {
         <label>
           Routing key: {queue.queue?.qtype === "topic" ? "words with dots between them, which sockets choose by patterns" : "the name of a socket, or its binding"}
           <input value={key} onChange={(event) => setKey(event.target.value)} autoFocus />
+          <small className="preview" aria-live="polite">
+            {takers && (takers.sockets ? `Goes to ${count(takers.total, "socket")}: ${takers.sockets.map((s) => s.name).join(", ")}` : "No socket takes this key.")}
+          </small>
         </label>
       )}
       <label>

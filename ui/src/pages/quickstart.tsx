@@ -85,6 +85,7 @@ export function Quickstart() {
             <Command>{`flowcli run ${module}.${chosen}${data ? ` --data ${shellQuote(data)}` : ""}`}</Command>
           </li>
         )}
+        {!functions && <li className="muted">Choose a function, and run it.</li>}
       </ol>
       {busy && <p role="status">{busy}</p>}
       {error && <Problem error={error} />}

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import { refresh, useLive } from "../live/live";
 import { Dialog, Problem } from "../look/parts";
+import { Ticks } from "./schedule-ticks";
 
 /** ScheduleDialog has a socket run by itself. When it will stands in the list then. */
 export function ScheduleDialog({ close }: { close: () => void }) {
@@ -37,6 +38,7 @@ export function ScheduleDialog({ close }: { close: () => void }) {
           Time zone
           <input value={timezone} onChange={(event) => setTimezone(event.target.value)} />
         </label>
+        <Ticks cron={cron.trim()} timezone={timezone.trim()} />
         <label>
           Arguments, as JSON
           <input className="mono" value={scheduleData} placeholder="none: the time, if the function takes an argument" onChange={(event) => setData(event.target.value)} />

@@ -6,14 +6,15 @@ import { SocketLink } from "../look/call";
 import { Act } from "../look/act";
 import { Command, Empty, Problem, shellQuote, Shown, State } from "../look/parts";
 import { Text } from "../look/text";
-import { lasting, millis, Time } from "../look/time";
+import { lasting, millis, Time, useNow } from "../look/time";
 import { WithSocket } from "../look/with-socket";
-import { go, href } from "../place";
+import { go, href, Link } from "../place";
 import { ScheduleDialog } from "./schedule-dialog";
+import { cronInWords } from "./schedule-ticks";
 
 /** Schedules shows what runs by itself: when it did, when it will, and which ticks were left out. */
 export function Schedules() {
-  const live = useLive("Objects/ListSchedules", { next: 3 }, 3000);
+  const live = useLive("Objects/ListSchedules", { next: 2 }, 3000);
   const [error, setError] = useState<Refusal>();
   const [adding, setAdding] = useState(false);
   const act = (work: Promise<unknown>) => {
@@ -83,6 +84,11 @@ export function Schedules() {
 
 function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<unknown>) => void }) {
   const name = schedule.socket ?? "";
+  // A tick's call is among the first since then. Of a quick schedule any recent one will do, and the question stays the same.
+  const quick = !schedule.cron && Number(schedule.interval) < 60_000;
+  const calls = useLive("Tasks/ListCalls", schedule.last ? { socket: name, rows: 10, ...(!quick && { since: schedule.last, ascend: true }) } : undefined, 10_000).data?.calls;
+  const call = calls?.find(({ tick }) => (quick ? tick : tick === schedule.last));
+  const time = useNow();
   const pause = (schedulePaused: boolean) =>
     act(ask("Objects/Update", { kind: "KIND_SOCKET", name, object: { kind: "KIND_SOCKET", socket: { schedulePaused } }, fields: ["socket.schedule_paused"] }));
   const now = () => {
@@ -106,6 +112,7 @@ function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<un
       <td>
         {schedule.cron ? (
           <>
+            <div className="clip words">{cronInWords(schedule.cron)}</div>
             <code>{schedule.cron}</code> <span className="muted">{schedule.timezone}</span>
           </>
         ) : (
@@ -114,20 +121,28 @@ function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<un
       </td>
       <td>
         <Time at={schedule.last} none="not yet" />
+        {call && (
+          <div>
+            <Link to={href(`/calls/${call.id}`)}>
+              <State of={call.state} />
+            </Link>
+          </div>
+        )}
       </td>
       <td>
         {(schedule.next ?? []).map((at, i) => (
           <span key={at} className={i ? "muted" : ""}>
             {i === 1 && <br />}
-            {i > 1 && ", "}
             <Time at={at} />
-            {i === 0 && <span className="muted"> in {lasting(Math.max(0, millis(at) - Date.now()))}</span>}
+            {i === 0 && <span className="muted"> in {lasting(Math.max(0, millis(at) - time))}</span>}
           </span>
         ))}
         {!schedule.next?.length && <span className="muted">–</span>}
       </td>
-      <td className="number">{Number(schedule.calls ?? 0).toLocaleString()}</td>
-      <td className="wide">
+      <td className="number">
+        <Link to={href("/calls", { socket: name })}>{Number(schedule.calls ?? 0).toLocaleString()}</Link>
+      </td>
+      <td className="wide lines">
         {schedule.misfit ? (
           <Text className="bad">{schedule.misfit}</Text>
         ) : (

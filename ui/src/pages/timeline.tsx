@@ -1,6 +1,7 @@
 import type { CallInfo, Event } from "../api/messages";
 import { ended } from "../look/call";
 import { between, millis, useNow } from "../look/time";
+import { causeTone } from "../look/cause";
 
 /** Part is a stretch of a call's life: it waits, or an attempt runs. */
 interface Part {
@@ -24,7 +25,7 @@ export function parts(call: CallInfo, now: number): Part[] {
   for (const event of call.events ?? []) {
     const at = millis(event.time);
     if (event.name === "prerun") {
-      add("wait", at, "");
+      add("wait", at, found.at(-1)?.kind === "failed" ? retrying : "");
       running = event;
     } else if (running && ["postrun", "retry", "release", "lost", "cancel"].includes(event.name ?? "")) {
       const good = event.name === "postrun" && call.state === "finished";
@@ -37,20 +38,24 @@ export function parts(call: CallInfo, now: number): Part[] {
   return found;
 }
 
+const retrying = "waits to try again";
+
 const label = (event: Event): string => `attempt ${event.attempt ?? 1}${event.node ? ` on ${event.node}` : ""}`;
 
 /** Timeline draws how a call spent its time. Most of it is waiting, as a rule. */
-export function Timeline({ call }: { call: CallInfo }) {
+export function Timeline({ call, cause }: { call: CallInfo; cause: string | undefined }) {
   const now = useNow(ended(call.state) ? 60_000 : 500);
   const all = parts(call, now);
   const total = all.reduce((sum, part) => sum + part.to - part.from, 0);
   if (all.length === 0) return null;
+  // Only of the wait that goes on is the cause known; of earlier ones, whether a failure came before.
+  const tone = (part: Part): string => (part.text === retrying ? "warn" : part.kind === "wait" && part === all.at(-1) ? causeTone(cause) : "");
   // Short ones stay visible: each has a share of the room, whatever it took.
   const share = (part: Part): number => 6 + (100 * (part.to - part.from)) / Math.max(1, total);
   return (
     <div className="timeline" role="img" aria-label={`${all.length} parts, ${between(call.received, call.finished) || "it goes on"}`}>
       {all.map((part, i) => (
-        <div key={i} className={part.kind} style={{ flexGrow: share(part) }} title={part.title || part.text || "waits"}>
+        <div key={i} className={`${part.kind} ${tone(part)}`} style={{ flexGrow: share(part) }} title={part.title || part.text || "waits"}>
           <span>{part.text || "waits"}</span>
           <small>{took(part)}</small>
         </div>

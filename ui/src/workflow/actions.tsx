@@ -5,6 +5,7 @@ import { refresh } from "../live/live";
 import { ended } from "../look/call";
 import { Problem } from "../look/parts";
 import { RerunDialog } from "./dialogs";
+import { sure } from "../look/sure";
 
 /** isPaused reads a workflow's history. */
 const isPaused = (call: CallInfo): boolean => call.events?.findLast((event) => event.name === "paused" || event.name === "resumed")?.name === "paused";
@@ -40,7 +41,7 @@ export function Steer({ call }: { call: CallInfo }) {
               Pause
             </button>
           )}
-          <button onClick={() => confirm("Cancel this workflow, and all that is under way of it?") && act(ask("Tasks/CancelCall", { id, reason: "in the web UI" }))}>Cancel</button>
+          <button onClick={() => sure("Cancel this workflow?", "All that is under way of it is cancelled, too.", "Cancel it", () => act(ask("Tasks/CancelCall", { id, reason: "in the web UI" })))}>Cancel</button>
         </>
       )}
       {again !== undefined && <RerunDialog id={id} from={again} close={() => setAgain(undefined)} />}

@@ -1,16 +1,18 @@
-import { useState } from "react";
-import { ask, told, type Refusal } from "../api/ask";
+import { ask } from "../api/ask";
 import type { Object as ObjectJSON, ObjectResponse } from "../api/messages";
-import { refresh, useLive } from "../live/live";
+import { useLive } from "../live/live";
 import { count } from "../look/count";
-import { Command, Empty, Problem, Shown, State } from "../look/parts";
+import { Command, Empty, Shown, State } from "../look/parts";
 import { Labels } from "../look/labels";
-import { Long, Text } from "../look/text";
-import { Act } from "../look/act";
-import { choose, href, Link, usePlace } from "../place";
-import { Compare } from "./code-compare";
-import { runAt, Versions } from "./code-versions";
-import { Secrets } from "./secrets";
+import { Text } from "../look/text";
+import { Act, useAction } from "../look/act";
+import { href, Link, usePlace } from "../place";
+import { sure } from "../look/sure";
+import { repositoryCommit, shortCommit } from "./commit";
+import { FunctionText } from "./function";
+import { runAt, Versions } from "./versions";
+import { Secrets } from "../pages/secrets";
+import { BuildLog } from "../look/traceback";
 
 /** Code shows the processors: which commit runs, and whether a newer one has taken over on each node. */
 export function Code() {
@@ -56,22 +58,19 @@ function Processor({ name }: { name: string }) {
   );
 }
 
-const commit = (hash: string | undefined) => <span className="id">{hash?.slice(0, 7) ?? "–"}</span>;
+const commit = (hash: string | undefined) => <span className="id">{shortCommit(hash)}</span>;
 
 function Whole({ data }: { data: ObjectResponse }) {
-  const [error, setError] = useState<Refusal>();
+  const { act, problem } = useAction();
   const object = data.object ?? {};
   const p = object.processor ?? {};
   const deployments = (data.related ?? []).filter((o) => o.deployment);
   const tasks = (data.related ?? []).filter((o) => o.task);
   // Why it runs nowhere stands beside its slots; a build that failed has lines of its own.
   const unplaced = deployments.length === 0 && object.status === "starting" ? object.message : "";
-  const control = (action: string, question = "") => {
-    if (question && !confirm(question)) return;
-    setError(undefined);
-    ask("Objects/Control", { processor: object.name ?? "", action }).then(refresh, (e: unknown) => setError(told(e)));
-  };
-  const comparing = usePlace().query.get("compare") === "yes";
+  const control = (action: string) => act(ask("Objects/Control", { processor: object.name ?? "", action }));
+  const slots = (more: number) =>
+    act(ask("Objects/Update", { kind: "KIND_PROCESSOR", name: object.name, object: { kind: "KIND_PROCESSOR", processor: { concurrency: (p.concurrency ?? 0) + more } }, fields: ["processor.concurrency"] }));
   const runs = p.serving?.commit ?? p.resolvedCommit ?? "";
   const held = object.status === "paused" || object.status === "stopped";
   return (
@@ -83,7 +82,7 @@ function Whole({ data }: { data: ObjectResponse }) {
         <State of={object.status} />
         <div className="actions">
           {!p.builtinEcho && (
-            <Act right="EDIT_PROCESSOR_CODE" on={object.name} className="main" onClick={() => (p.commit ? runAt(object.name ?? "", "").then(refresh, (e: unknown) => setError(told(e))) : control("restart"))} title="Read the branch again. What runs goes on until the new code has started.">
+            <Act right="EDIT_PROCESSOR_CODE" on={object.name} className="main" onClick={() => (p.commit ? act(runAt(object.name ?? "", "")) : control("restart"))} title="Read the branch again. What runs goes on until the new code has started.">
               Roll out {p.branch || "the branch"}
             </Act>
           )}
@@ -97,14 +96,14 @@ function Whole({ data }: { data: ObjectResponse }) {
             </Act>
           )}
           {object.status !== "stopped" && (
-            <Act right="STOP_PROCESSOR" on={object.name} onClick={() => control("stop", `Stop ${object.name}? Its calls wait until it is started again.`)}>
+            <Act right="STOP_PROCESSOR" on={object.name} onClick={() => sure(`Stop ${object.name}?`, "Its calls wait until it is started again.", "Stop it", () => control("stop"))}>
               Stop
             </Act>
           )}
         </div>
       </header>
-      {error && <Problem error={error} />}
-      {object.message && object.status !== "running" && !unplaced && <Long tail>{object.message}</Long>}
+      {problem}
+      {object.message && object.status !== "running" && !unplaced && <BuildLog failed={object.status === "failed"}>{object.message}</BuildLog>}
       <dl className="details">
         {p.builtinEcho ? (
           <>
@@ -124,13 +123,8 @@ function Whole({ data }: { data: ObjectResponse }) {
             <dt>Runs</dt>
             <dd>
               {commit(runs)}
-              {p.serving && <span className="warn"> {commit(p.resolvedCommit)} comes next</span>}
-              {p.commit && <span className="muted"> held there: new commits wait until the branch is rolled out</span>}{" "}
-              {runs && (
-                <button className="quiet" aria-expanded={comparing} onClick={() => choose({ compare: comparing ? "" : "yes" }, true)}>
-                  {comparing ? "Hide what changes" : p.serving ? "See what changes" : `Compare with ${p.branch || "the branch"}`}
-                </button>
-              )}
+              {p.serving && <span className="warn"> → {commit(p.resolvedCommit)} comes next</span>}
+              {p.commit && <span className="muted"> held there: new commits wait until the branch is rolled out</span>}
             </dd>
           </>
         )}
@@ -146,12 +140,18 @@ function Whole({ data }: { data: ObjectResponse }) {
         <dd>
           {(p.concurrency ?? 0) - (p.shortfall ?? 0)} of {p.concurrency ?? 0}
           {!!p.shortfall && <span className="warn">: {unplaced ? <Text>{unplaced}</Text> : "no more CPUs are free"}</span>}
+          <Act right="UPDATE_PROCESSOR" on={object.name} className="step" aria-label="One slot fewer" disabled={(p.concurrency ?? 0) <= 1} onClick={() => slots(-1)}>
+            −
+          </Act>
+          <Act right="UPDATE_PROCESSOR" on={object.name} className="step" aria-label="One slot more" onClick={() => slots(1)}>
+            +
+          </Act>
         </dd>
         <dt>Holds</dt>
-        <dd>{count(data.held, "call that has not ended", "calls that have not ended")}</dd>
+        <dd>
+          <Link to={href("/flow", { processor: object.name, as: "table", sort: "Wait" })}>{count(data.held, "call that has not ended", "calls that have not ended")}</Link>
+        </dd>
       </dl>
-      {comparing && !p.builtinEcho && <Compare processor={object.name ?? ""} runs={runs} next={p.serving ? (p.resolvedCommit ?? "") : ""} branch={p.branch ?? ""} />}
-      {!p.builtinEcho && <Versions processor={object.name ?? ""} runs={runs} />}
       <h3>On the nodes</h3>
       {deployments.length === 0 && <p className="muted">It has no slot on any node.</p>}
       <table>
@@ -161,9 +161,10 @@ function Whole({ data }: { data: ObjectResponse }) {
           ))}
         </tbody>
       </table>
+      {!p.builtinEcho && <Versions processor={object.name ?? ""} runs={repositoryCommit(runs)} next={repositoryCommit(p.resolvedCommit)} />}
       <h3>Functions</h3>
       {tasks.map((task) => (
-        <Function key={task.id} task={task} />
+        <FunctionText key={task.id} of={task} processor={object} />
       ))}
     </>
   );
@@ -180,27 +181,15 @@ function Deployment({ of: { deployment = {}, status, message } }: { of: ObjectJS
         <td className="number">
           {deployment.running ?? 0} of {deployment.cpus ?? 0} slots run
         </td>
-        <td className="wide">{deployment.nextStatus && <>next code: {deployment.nextStatus}</>}</td>
+        <td className="wide">{deployment.nextStatus && <><span className="muted">next code</span> <State of={deployment.nextStatus} /></>}</td>
       </tr>
       {(deployment.nextMessage || (status === "failed" && message)) && (
         <tr>
           <td colSpan={4} className="lines">
-            <Long tail>{deployment.nextMessage || message || ""}</Long>
+            <BuildLog failed={[status, deployment.nextStatus].includes("failed")}>{deployment.nextMessage || message || ""}</BuildLog>
           </td>
         </tr>
       )}
     </>
-  );
-}
-
-function Function({ task: { task = {}, name } }: { task: ObjectJSON }) {
-  return (
-    <details>
-      <summary>
-        <Text className="mono">{task.function ?? name}</Text> {task.code && <span className="chip">a text put in place</span>}{" "}
-        <Text className="muted">{(task.doc ?? "").trim().split("\n")[0]}</Text>
-      </summary>
-      <Long>{task.code || task.source || "Its text is not known."}</Long>
-    </details>
   );
 }

@@ -1,0 +1,38 @@
+import type { Function as FunctionJSON } from "../api/messages";
+import { useOnce } from "../live/once";
+import { Beside } from "../look/beside";
+import { Problem } from "../look/parts";
+import { Text } from "../look/text";
+import { shortCommit } from "./commit";
+
+/** Change is a function that is not the same in two commits. */
+interface Change {
+  name: string;
+  before: string | undefined;
+  after: string | undefined;
+}
+
+export function changes(before: FunctionJSON[], after: FunctionJSON[]): Change[] {
+  const [old, fresh] = [before, after].map((list) => new Map(list.map((f) => [f.name ?? "", f.source ?? ""]))) as [Map<string, string>, Map<string, string>];
+  return [...new Set([...fresh.keys(), ...old.keys()])].map((name) => ({ name, before: old.get(name), after: fresh.get(name) })).filter((c) => c.before !== c.after);
+}
+
+/** useCode reads a processor's functions at a commit; at an empty one, the tip of its branch. */
+export const useCode = (processor: string, commit: string | undefined) => useOnce("Objects/Inspect", commit === undefined ? undefined : { of: processor, processor: { commit } });
+
+/** Compare shows the functions that differ between two commits. */
+export function Compare({ processor, from, to }: { processor: string; from: string; to: string }) {
+  const [before, after] = [useCode(processor, from), useCode(processor, to)];
+  const error = before.error ?? after.error;
+  if (error) return <Problem error={error} />;
+  if (!before.data || !after.data) return <p className="muted">Reading the repository…</p>;
+  const [old, fresh] = [shortCommit(before.data.commit), shortCommit(after.data.commit)];
+  const all = changes(before.data.functions ?? [], after.data.functions ?? []);
+  if (all.length === 0) return <p className="muted">{old === fresh ? `Both are ${old}.` : `No function of this module differs between ${old} and ${fresh}: something else in the repository does.`}</p>;
+  return all.map(({ name, ...texts }) => (
+    <Beside
+      key={name} {...texts} old={old} fresh={fresh}
+      caption={<><Text className="mono">{name}</Text> <span className="muted">{texts.before === undefined ? "is new" : texts.after === undefined ? "is gone" : ""}</span></>}
+    />
+  ));
+}

@@ -1,0 +1,151 @@
+import { useEffect, useRef, useState } from "react";
+import { ask } from "../api/ask";
+import type { Object as ObjectJSON } from "../api/messages";
+import { useLive } from "../live/live";
+import { Act, useAction } from "../look/act";
+import { Beside } from "../look/beside";
+import { download } from "../look/download";
+import { loadable } from "../look/loaded";
+import { Command, Dialog, Problem, shellQuote } from "../look/parts";
+import { sure } from "../look/sure";
+import { Long, Text } from "../look/text";
+import { exact } from "../look/time";
+import { choose, usePlace } from "../place";
+import { repositoryCommit, shortCommit } from "./commit";
+import { useCode } from "./compare";
+import { patchOf } from "./patch";
+import { useUnsaved } from "./unsaved";
+
+const useEditor = loadable(() => import("./writing"));
+
+interface Props {
+  /** The function's task. */
+  of: ObjectJSON;
+  processor: ObjectJSON;
+}
+
+/** inPlace is the text that was last put in a function's place. The task has it only once it runs. */
+const inPlace = ({ of, processor }: Props) => processor.processor?.overrides?.find((o) => o.function === of.task?.function);
+
+/** FunctionText is a function of a processor; the one that the address names is open. */
+export function FunctionText(props: Props) {
+  const { function: fn, doc = "" } = props.of.task ?? {};
+  const open = usePlace().query.get("fn") === fn;
+  const frame = useRef<HTMLDetailsElement>(null);
+  useEffect(() => void (open && frame.current?.scrollIntoView({ block: "center" })), []);
+  return (
+    <details open={open} ref={frame} className="function">
+      <summary onClick={(event) => (event.preventDefault(), choose({ name: props.processor.name, fn: open ? "" : fn, commit: "" }, true))}>
+        <Text className="mono">{fn}</Text> {inPlace(props) && <span className="badge">edited here</span>} <Text className="muted">{doc.trim().split("\n")[0]}</Text>
+      </summary>
+      {open && <Opened {...props} />}
+    </details>
+  );
+}
+
+function Opened(props: Props) {
+  const { of: { id = "", task = {} }, processor } = props;
+  const own = inPlace(props);
+  const [placed, now] = [own?.code ?? "", own?.code || task.source || ""];
+  const [unsaved, keep] = useUnsaved(id);
+  const [patching, setPatching] = useState(false);
+  const { act, busy, error, problem } = useAction();
+  const Editor = useEditor(!!unsaved);
+  const save = (code: string, expectCode: string) =>
+    act(ask("Objects/Update", { kind: "KIND_TASK", name: id, object: { kind: "KIND_TASK", task: { code } }, fields: ["task.code"], expectCode }).then(() => keep(undefined)));
+  const may = { right: "EDIT_PROCESSOR_CODE", on: processor.name };
+  if (unsaved) {
+    const conflict = !busy && unsaved.seen !== placed;
+    return (
+      <>
+        {Editor ? <Editor.default text={unsaved.text} changed={(text) => keep({ ...unsaved, text })} error={error} /> : <Long>{unsaved.text}</Long>}
+        {conflict && <Beside caption={<b className="warn">Somebody has changed it since you began.</b>} before={now} after={unsaved.text} old="theirs" fresh="yours" />}
+        {problem}
+        <div className="actions">
+          <Act {...may} className="main" disabled={busy || !unsaved.text.trim() || unsaved.text === now} onClick={() => save(unsaved.text, placed)}>
+            {busy ? "Checking…" : conflict ? "Save mine" : "Save"}
+          </Act>
+          <button onClick={() => keep(undefined)}>Discard</button>
+          <span className="muted">What runs goes on until the new text has started.</span>
+        </div>
+      </>
+    );
+  }
+  return (
+    <>
+      <AtCommit {...props} now={now} />
+      {own && (
+        <p className="headline warn">
+          This text, version {own.version}, {task.code === placed ? "runs" : "is to run"} in the place of the repository's. To keep it, commit it.
+        </p>
+      )}
+      <Long>{now || "Its text is not known."}</Long>
+      {problem}
+      {!processor.processor?.builtinEcho && (
+        <div className="actions">
+          <Act {...may} onClick={() => keep({ text: now, seen: placed })}>Edit</Act>
+          {own && task.source && <button onClick={() => setPatching(true)}>As a patch for git…</button>}
+          {own && !own.mixin && (
+            <Act {...may} onClick={() => sure("Run the repository's text again?", "This text stays among the earlier ones.", "Run the repository's", () => save("", placed))}>
+              The repository's again…
+            </Act>
+          )}
+          <Earlier {...props} now={now} edit={(text) => keep({ text, seen: placed })} />
+        </div>
+      )}
+      {patching && <Patch {...props} close={() => setPatching(false)} />}
+    </>
+  );
+}
+
+/** AtCommit shows who comes from a call the function as it was then. */
+function AtCommit({ of, processor, now }: Props & { now: string }) {
+  const commit = usePlace().query.get("commit") ?? "";
+  const { data, error } = useCode(processor.name ?? "", commit && commit !== processor.processor?.resolvedCommit ? commit : undefined);
+  if (error) return <Problem error={error} />;
+  const caption = commit.includes("+") ? "That call ran on this commit, maybe with one of the earlier texts in this function's place." : "That call ran on another version than the latest.";
+  return data && <Beside caption={caption} before={data.functions?.find(({ name }) => name === of.task?.function)?.source} after={now} old={shortCommit(repositoryCommit(commit))} fresh="now" />;
+}
+
+/** Earlier puts a text that the function had beside the one that it has. */
+function Earlier({ of: { task = {} }, processor, now, edit }: Props & { now: string; edit: (text: string) => void }) {
+  const texts = useLive("Objects/ListVersions", { processor: processor.name, function: task.function }, 10_000).data?.texts ?? [];
+  const all = [{ name: "the repository's", code: task.source }, ...texts.map(({ code, user, time }) => ({ code, name: time ? `${exact(time).slice(0, 19)} UTC ${user ?? ""}` : "its first text" }))];
+  const [chosen, setChosen] = useState("");
+  const others = all.filter(({ code }) => code && code !== now);
+  const other = chosen ? others[Number(chosen)] : undefined;
+  if (others.length === 0) return null;
+  return (
+    <>
+      <select aria-label="Earlier texts" value={chosen} onChange={(event) => setChosen(event.target.value)}>
+        <option value="">Compare with an earlier text…</option>
+        {others.map(({ name }, i) => (
+          <option key={i} value={i}>{name}</option>
+        ))}
+      </select>
+      {other && <button onClick={() => edit(other.code ?? "")}>Edit from that one</button>}
+      {other && <Beside before={other.code} after={now} old={other.name} fresh="now" />}
+    </>
+  );
+}
+
+function Patch({ close, ...props }: Props & { close: () => void }) {
+  const { module = "", function: fn, source = "" } = props.of.task ?? {};
+  const [file, setFile] = useState(`${module.replaceAll(".", "/")}.py`);
+  const patch = patchOf(file.trim(), source, inPlace(props)?.code ?? "");
+  return (
+    <Dialog title="A patch for git" close={close}>
+      <label>
+        The module's file in the repository
+        <input value={file} onChange={(event) => setFile(event.target.value)} />
+      </label>
+      <Long>{patch}</Long>
+      <footer>
+        <Command>{`git apply --unidiff-zero ${shellQuote(`${fn}.patch`)}`}</Command>
+        <button className="main" onClick={() => download(`${fn}.patch`, [patch])}>
+          Save as file
+        </button>
+      </footer>
+    </Dialog>
+  );
+}

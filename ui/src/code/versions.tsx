@@ -1,0 +1,93 @@
+import { useState } from "react";
+import { ask } from "../api/ask";
+import type { Commit, ObjectResponse } from "../api/messages";
+import { useLive } from "../live/live";
+import { useOnce } from "../live/once";
+import { Act, useAction } from "../look/act";
+import { sure } from "../look/sure";
+import { Text } from "../look/text";
+import { Time } from "../look/time";
+import { choose, usePlace } from "../place";
+import { repositoryCommit, shortCommit } from "./commit";
+import { Compare } from "./compare";
+
+/** runAt lets a processor run a commit, and stay there; an empty one is the tip of its branch, which it follows from then on. */
+export const runAt = (name: string, commit: string): Promise<ObjectResponse> =>
+  ask("Objects/Update", { kind: "KIND_PROCESSOR", name, object: { kind: "KIND_PROCESSOR", processor: { commit } }, fields: ["processor.commit"] });
+
+const few = 5;
+
+/** Versions are the commits of a processor's branch and those that it was told to run: any can run, and any two be compared. */
+export function Versions({ processor, runs, next }: { processor: string; runs: string; next: string }) {
+  const { query } = usePlace();
+  const { act, problem } = useAction();
+  const [whole, setWhole] = useState(false);
+  const branch = useOnce("Objects/ListCommits", { processor }, { anew: next });
+  const changes = useLive("Access/ListAudit", { kind: "KIND_PROCESSOR", name: processor, rows: 1000 }, 5000).data?.changes ?? [];
+  const rollouts = changes.filter((r) => r.commit).map((r) => ({ ...r, commit: repositoryCommit(r.commit) })).filter((r, i, all) => r.commit !== all[i + 1]?.commit);
+  const commits = new Map<string, Commit>(branch.data?.commits?.map((commit) => [commit.hash ?? "", commit]));
+  for (const hash of [next, runs, ...rollouts.map((r) => r.commit)]) if (hash && !commits.has(hash)) commits.set(hash, {});
+  const [from, to] = [query.get("from") ?? runs, query.get("to") ?? ""];
+  const comparing = !!to || query.has("compare");
+  const shown = [...commits].filter(([hash], i) => whole || i < few || hash === runs);
+  const run = (hash: string) =>
+    sure(`Let ${processor} run ${shortCommit(hash)}?`, "What runs goes on until that has started. New commits wait until the branch is rolled out.", "Run it", () => act(runAt(processor, hash)));
+  const side = (name: "from" | "to", value: string) => (
+    <label className="choice">
+      <span>{name}</span>
+      <select value={value} onChange={(event) => choose({ compare: "yes", [name]: event.target.value }, true)}>
+        {name === "to" && <option value="">the tip of the branch</option>}
+        {[...commits].map(([hash, { subject = "" }]) => (
+          <option key={hash} value={hash}>{`${shortCommit(hash)} ${subject}`}</option>
+        ))}
+      </select>
+    </label>
+  );
+  return (
+    <>
+      <h3>Versions</h3>
+      {problem}
+      {branch.error && <p className="warn wrap">{branch.error.message}</p>}
+      <table className="versions">
+        <tbody>
+          {shown.map(([hash, { subject, author, time }]) => {
+            const rollout = rollouts.find((r) => r.commit === hash);
+            return (
+              <tr key={hash}>
+                <td className="id">{shortCommit(hash)}</td>
+                <td className="wide">
+                  <Text>{subject}</Text> <Text className="muted">{author}</Text>
+                </td>
+                <td className="muted">
+                  {rollout ? "asked for" : "committed"} <Time at={rollout?.time ?? time} /> {rollout?.user && <Text>{`by ${rollout.user}`}</Text>}
+                </td>
+                <td>{hash !== runs && <button className="quiet" onClick={() => choose({ from: runs, to: hash }, true)}>Compare</button>}</td>
+                <td className="number">
+                  {hash === runs ? <span className="state good">runs</span> : hash === next ? <span className="state warn">next</span> : (
+                    <Act right="EDIT_PROCESSOR_CODE" on={processor} onClick={() => run(hash)}>
+                      {rollout ? "Go back to it…" : "Run it…"}
+                    </Act>
+                  )}
+                </td>
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+      {shown.length < commits.size && <button className="quiet" onClick={() => setWhole(true)}>Show {commits.size - shown.length} earlier</button>}
+      {comparing && (
+        <>
+          <div className="above">
+            <b>What changes</b>
+            {side("from", from)}
+            {side("to", to)}
+            <button className="quiet" onClick={() => choose({ compare: "", from: "", to: "" }, true)}>
+              Hide
+            </button>
+          </div>
+          <Compare processor={processor} from={from} to={to} />
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,60 @@
+import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
+import { pythonLanguage } from "@codemirror/lang-python";
+import { HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
+import { EditorView, highlightActiveLine, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
+import { tags } from "@lezer/highlight";
+import { useEffect, useRef } from "react";
+
+const colours = HighlightStyle.define([
+  { tag: tags.keyword, color: "var(--link)" },
+  { tag: tags.string, color: "var(--good)" },
+  { tag: [tags.number, tags.bool, tags.null], color: "var(--warn)" },
+  { tag: tags.comment, color: "var(--soft)" },
+]);
+
+const theme = EditorView.theme({
+  "&": { maxHeight: "32rem", fontSize: "0.92em" },
+  "&.cm-focused": { outline: "none" },
+  ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
+  ".cm-content": { caretColor: "var(--ink)", minHeight: "8rem" },
+  ".cm-gutters": { background: "var(--sunk)", color: "var(--soft)", border: "0" },
+  ".cm-activeLine": { background: "var(--active-line)" },
+});
+
+/** Typing over coloured text makes Chromium carry the colour along in a style attribute, which the page's policy forbids. */
+const typeOver = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== "insertText" || !data || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type" });
+    return true;
+  },
+});
+
+/** Writing edits a text from how it is at first. An error that names a line puts the cursor there. */
+export default function Writing({ text, changed, error }: { text: string; changed: (text: string) => void; error: Error | undefined }) {
+  const host = useRef<HTMLDivElement>(null);
+  const view = useRef<EditorView>(null);
+  const tell = useRef(changed);
+  tell.current = changed;
+  useEffect(() => {
+    // The page's policy forbids <style>. In a shadow root CodeMirror's style-mod adopts a style sheet instead (its src/style-mod.js).
+    const root = host.current!.shadowRoot ?? host.current!.attachShadow({ mode: "open" });
+    const extensions = [
+      lineNumbers(), history(), highlightActiveLine(), highlightSpecialChars(), indentOnInput(), indentUnit.of("    "), keymap.of([...defaultKeymap, ...historyKeymap]), theme, typeOver,
+      /^(async )?def /m.test(text) ? [pythonLanguage, syntaxHighlighting(colours)] : [],
+      EditorView.contentAttributes.of({ "aria-label": "The function's text" }),
+      EditorView.updateListener.of((update) => update.docChanged && tell.current(update.state.doc.toString())),
+    ];
+    const made = (view.current = new EditorView({ doc: text, root, parent: root, extensions }));
+    made.focus();
+    return () => made.destroy();
+  }, []);
+  const line = Number(/\bline (\d+)/.exec(error?.message ?? "")?.[1]);
+  useEffect(() => {
+    if (!line || !view.current) return;
+    const { doc } = view.current.state;
+    view.current.dispatch({ selection: { anchor: doc.line(Math.min(line, doc.lines)).to }, scrollIntoView: true });
+    view.current.focus();
+  }, [error]);
+  return <div ref={host} className={line ? "writing wrong" : "writing"} />;
+}

@@ -1,0 +1,47 @@
+/** Shape is what a layout is made of: boxes with their sizes, and what joins them. */
+export interface Shape {
+  boxes: Size[];
+  /** With the rows in which they leave and arrive. */
+  edges: [source: string, target: string, from?: number, to?: number][];
+}
+
+export interface Size {
+  id: string;
+  width: number;
+  height: number;
+  /** Its flow goes to the top. */
+  urgent?: boolean;
+}
+
+/** Places are the upper left corners of boxes. */
+export type Places = Record<string, { x: number; y: number }>;
+
+/** Room between boxes: side by side, where a plug has its label, and one below the other. */
+export const [rankGap, rowGap] = [112, 28];
+
+/** arranged leaves boxes where people put them. Any other goes beside a neighbour, or else below them all, and covers none. */
+export function arranged({ boxes, edges }: Shape, fixed: Places, laid: Places): Places {
+  const placed = new Map<string, Size & Places[string]>();
+  for (const box of boxes) if (Object.hasOwn(fixed, box.id)) placed.set(box.id, { ...box, ...fixed[box.id]! });
+  if (placed.size === 0) return laid;
+  const rest = boxes.filter(({ id }) => !placed.has(id));
+  const left = Math.min(...[...placed.values()].map(({ x }) => x));
+  const below = Math.max(...[...placed.values()].map(({ y, height }) => y + height)) + 2 * rowGap;
+  const [firstX, firstY] = [Math.min(...rest.map(({ id }) => laid[id]?.x ?? 0)), Math.min(...rest.map(({ id }) => laid[id]?.y ?? 0))];
+  const wanted = ({ id, width }: Size): Places[string] => {
+    for (const [source, target] of edges) {
+      const [before, after] = [target === id && placed.get(source), source === id && placed.get(target)];
+      if (before) return { x: before.x + before.width + rankGap, y: before.y };
+      if (after) return { x: after.x - width - rankGap, y: after.y };
+    }
+    return { x: left + (laid[id]?.x ?? 0) - firstX, y: below + (laid[id]?.y ?? 0) - firstY };
+  };
+  for (const box of rest) {
+    const at = { ...box, ...wanted(box) };
+    for (const other of [...placed.values()].sort((a, b) => a.y - b.y)) {
+      if (at.x < other.x + other.width && other.x < at.x + at.width && at.y < other.y + other.height && other.y < at.y + at.height) at.y = other.y + other.height + rowGap;
+    }
+    placed.set(box.id, at);
+  }
+  return Object.fromEntries([...placed].map(([id, { x, y }]) => [id, { x, y }]));
+}

@@ -1,0 +1,42 @@
+import { Handle, Position, type Node, type NodeProps } from "@xyflow/react";
+import type { FlowSocket } from "../api/messages";
+import { Text } from "../look/text";
+import { href, Link } from "../place";
+import type { Places } from "./arrange";
+import { inputsOf } from "./ends";
+import { queueOf, queueSize } from "./layout";
+import type { PlugEdge } from "./plug";
+
+export type QueueNode = Node<{ name: string; type: string }, "queue">;
+
+/** QueueBox is a topic or fanout queue: what is published to it reaches several sockets. */
+export function QueueBox({ data: { name, type } }: NodeProps<QueueNode>) {
+  return (
+    <Link to={href("/queues", { name })} className="queue-box" style={queueSize}>
+      <Text className="clip">{name}</Text>
+      <small>{type} queue</small>
+      <Handle type="source" position={Position.Right} isConnectable={false} />
+    </Link>
+  );
+}
+
+/** fanouts gives the boxes of such queues, and an edge for each binding. */
+export function fanouts(sockets: FlowSocket[], places: Places): { nodes: QueueNode[]; edges: PlugEdge[] } {
+  const nodes = new Map<string, QueueNode>();
+  const edges: PlugEdge[] = [];
+  for (const socket of sockets) {
+    const { name = "", queue = "", queueType = "", binding = "" } = socket;
+    const id = queueOf(socket);
+    const position = id && places[id];
+    if (!position) continue;
+    nodes.set(id, {
+      id, type: "queue", position, data: { name: queue, type: queueType }, ...queueSize, measured: queueSize, draggable: false, selectable: false, focusable: false,
+      handles: [{ type: "source", position: Position.Right, x: queueSize.width, y: queueSize.height / 2, width: 1, height: 1 }],
+    });
+    edges.push({
+      id: `${id} ${name}`, type: "plug", source: id, target: name, targetHandle: inputsOf(socket)[0] ?? "", ariaLabel: `queue ${queue} gives to ${name}`,
+      data: { press: { waiting: 0, tone: "bound", text: "" }, error: false, name: queueType === "topic" ? binding : "" },
+    });
+  }
+  return { nodes: [...nodes.values()], edges };
+}

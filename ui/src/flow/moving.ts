@@ -1,0 +1,18 @@
+import type { Node, NodeChangeset } from "@xyflow/react";
+import { useState } from "react";
+import type { Places } from "./arrange";
+
+/** useMoving follows boxes under the mouse, and tells where they were put down and which was chosen. Arrow keys move boxes without a drag. */
+export function useMoving<N extends Node>(put: (places: Places) => void, chosen: (id: string) => void): [Places, (changes: NodeChangeset<N>) => void] {
+  const [moving, setMoving] = useState<Places>({});
+  const change = (changes: NodeChangeset<N>) => {
+    for (const c of changes) {
+      if (c.type === "position" && c.position) {
+        setMoving(c.dragging ? { [c.id]: c.position } : {});
+        if (!c.dragging) put({ [c.id]: c.position });
+      }
+      if (c.type === "select" && c.selected) chosen(c.id);
+    }
+  };
+  return [moving, change];
+}

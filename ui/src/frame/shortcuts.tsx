@@ -1,0 +1,86 @@
+import { useEffect, useState } from "react";
+import { useKeys } from "../look/keys";
+import { Dialog } from "../look/parts";
+import { go, href } from "../place";
+import { views } from "./views";
+
+const keys = [
+  ["/", "Find"], ["Ctrl K", "Commands"], ["j", "Next row"], ["k", "Previous row"], ["x", "Select the row"], ["r", "Send again"],
+  ["t", "Flow as table or picture"], ["b", "Go to the bottleneck"], ["Ctrl Z", "Undo in a draft"], ["?", "These keys"], ["Esc", "Close"],
+  ...views.map(([, name, key]) => [`g ${key}`, name]),
+];
+
+/** step moves the focus from row to row, so that Enter opens one and screen readers follow. */
+function step(by: number): void {
+  const rows = [...document.querySelectorAll("main :is(tbody tr, .causes li, .group):has(a, button)")];
+  const at = rows.findLastIndex((row) => row.contains(document.activeElement));
+  rows[Math.max(0, at + by)]?.querySelector<HTMLElement>("a, button")?.focus();
+}
+
+/** Shortcuts are the keys that work in every view, and the dialogs that list them. */
+export function Shortcuts() {
+  const [open, setOpen] = useState<"keys" | "commands">();
+  const close = () => setOpen(undefined);
+  useKeys({
+    ...Object.fromEntries(views.map(([to, , key]) => [`g ${key}`, () => go(href(to))])),
+    "/": () => document.getElementById("search")?.focus(),
+    "?": () => setOpen("keys"),
+    j: () => step(1),
+    k: () => step(-1),
+    x: () => document.activeElement?.closest("tr")?.querySelector<HTMLElement>("[type=checkbox]")?.click(),
+    r: () => document.querySelector<HTMLElement>("[aria-keyshortcuts=r]")?.click(),
+  });
+  useEffect(() => {
+    const press = (event: KeyboardEvent) => {
+      if (event.key !== "k" || !(event.ctrlKey || event.metaKey) || document.querySelector("dialog[open]")) return;
+      event.preventDefault();
+      setOpen("commands");
+    };
+    addEventListener("keydown", press);
+    return () => removeEventListener("keydown", press);
+  }, []);
+  if (open !== "keys") return open && <Commands close={close} />;
+  return (
+    <Dialog title="Keys" close={close}>
+      <dl className="keys">
+        {keys.map(([key = "", does]) => (
+          <div key={key}>
+            <dt>{key.split(" ").map((one) => <kbd key={one}>{one}</kbd>)}</dt>
+            <dd>{does}</dd>
+          </div>
+        ))}
+      </dl>
+    </Dialog>
+  );
+}
+
+/** Commands offers the buttons of the view that is open, so exactly what one may do there, and the other views. */
+function Commands({ close }: { close: () => void }) {
+  const [all] = useState(() => [
+    ...[...document.querySelectorAll<HTMLElement>("main :is(.actions, [role=toolbar]) > button:enabled")].map((button) => ({
+      name: [button.closest(".card")?.querySelector("h2")?.textContent, button.textContent].filter(Boolean).join(": "),
+      run: () => button.click(),
+    })),
+    ...views.map(([to, name]) => ({ name: `Go to ${name}`, run: () => go(href(to)) })),
+  ]);
+  const [text, setText] = useState("");
+  const [at, setAt] = useState(0);
+  const found = all.filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase())).slice(0, 12);
+  const run = (i: number) => found[i] && (close(), found[i].run());
+  return (
+    <Dialog title="Commands" close={close}>
+      <form className="commands" onSubmit={(event) => (event.preventDefault(), run(at))}>
+        <input
+          aria-label="Command" placeholder="Type a command" value={text} onChange={(event) => (setText(event.target.value), setAt(0))}
+          onKeyDown={({ key }) => setAt(Math.max(0, Math.min(found.length - 1, at + Number(key === "ArrowDown") - Number(key === "ArrowUp"))))}
+        />
+        {found.map(({ name }, i) => (
+          <button key={i} type="button" className={i === at ? "at" : ""} onClick={() => run(i)}>
+            {name}
+          </button>
+        ))}
+        {found.length === 0 && <p className="muted">No command of this view has that in its name.</p>}
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,14 @@
+/** The views of the frame, each with the letter that leads there behind "g". */
+export const views: [path: string, name: string, key: string][] = [
+  ["/", "Home", "h"],
+  ["/flow", "Flow", "f"],
+  ["/workflows", "Workflows", "w"],
+  ["/calls", "Calls", "c"],
+  ["/dead", "Failed", "d"],
+  ["/code", "Code", "o"],
+  ["/queues", "Queues", "q"],
+  ["/schedules", "Schedules", "s"],
+  ["/sinks", "Sinks", "k"],
+  ["/nodes", "Nodes", "n"],
+  ["/changes", "Changes", "a"],
+];

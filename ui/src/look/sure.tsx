@@ -1,0 +1,27 @@
+import { useEffect, useState, type ReactNode } from "react";
+import { Dialog } from "./parts";
+
+let show: (question: ReactNode) => void = () => {};
+
+/** sure asks once before something is done, and says what follows from it. */
+export function sure(question: string, follows: string, verb: string, then: () => unknown): void {
+  const close = () => show(null);
+  show(
+    <Dialog title={question} close={close}>
+      <p className="sure wrap">{follows}</p>
+      <footer>
+        <button onClick={close}>Leave</button>
+        <button className="main" onClick={() => (close(), then())}>
+          {verb}
+        </button>
+      </footer>
+    </Dialog>,
+  );
+}
+
+/** Questions is the one place of the page where sure asks. */
+export function Questions() {
+  const [question, setQuestion] = useState<ReactNode>();
+  useEffect(() => void (show = setQuestion), []);
+  return question;
+}

@@ -1,0 +1,97 @@
+import { useState } from "react";
+import { ask } from "../api/ask";
+import type { CallInfo, FindCallsRequest, ListCallsRequest } from "../api/messages";
+import { Act } from "../look/act";
+import { ended } from "../look/call";
+import { download } from "../look/download";
+import { Bulk, type Done } from "./bulk";
+import { redrive } from "./dead-redrive";
+
+/** Meant are the calls that were selected, or else all that a filter chooses. */
+interface Meant {
+  list: ListCallsRequest;
+  find: FindCallsRequest | undefined;
+  selected: CallInfo[];
+}
+
+const dead = ["failed", "expired"];
+/** An export is made in the page's memory. */
+const mostExported = 10_000;
+
+/** pages reads the calls that are meant, the latest first. */
+async function* pages({ list, find, selected }: Meant, narrow: FindCallsRequest, results: boolean, signal: AbortSignal): AsyncGenerator<CallInfo[]> {
+  if (selected.length > 0) return yield selected.toSorted((a, b) => Number(b.received) - Number(a.received));
+  let pageToken = "";
+  do {
+    const page = find
+      ? await ask("Tasks/FindCalls", { ...narrow, ...find, rows: 100, pageToken }, signal)
+      : await ask("Tasks/ListCalls", { ...narrow, ...list, results, ascend: false, rows: results ? 100 : 1000, pageToken }, signal);
+    yield page.calls ?? [];
+    pageToken = page.nextPageToken ?? "";
+  } while (pageToken);
+}
+
+async function cancel(ids: string[]): Promise<Done[]> {
+  const { calls } = await ask("Tasks/CancelCalls", { ids, reason: "in the web UI" });
+  return (calls ?? []).map(({ state, error }) => (error || state === "cancelled" ? { error } : { error: { reason: `it had ${state} before` } }));
+}
+
+/** lineOf is a call as a line of JSON. Its result goes in as the text that it is, so that each digit stays. */
+function lineOf({ id, socket, state, received, started, finished, error, resultSize, result }: CallInfo): string {
+  const line = JSON.stringify({ id, socket, state, received, started, finished, error, resultSize });
+  return `${line.slice(0, -1)}${result ? `,"result":${result.replace(/[\r\n]/g, " ")}` : ""}}\n`;
+}
+
+/** CallActions cancels, sends again or exports the calls that are meant. none: there is no call. */
+export function CallActions({ meant, filtered, none }: { meant: Meant; filtered: boolean; none: boolean }) {
+  const [doing, setDoing] = useState<"cancel" | "send" | "export">();
+  const close = () => setDoing(undefined);
+  const { list, selected } = meant;
+  const states = selected.length > 0 ? selected.map(({ state = "" }) => state) : list.unfinished ? ["queued"] : (list.states ?? ["queued", "failed"]);
+  const ids = (narrow: FindCallsRequest, takes: (state: string) => boolean) => async (tell: (found: number) => void, signal: AbortSignal) => {
+    const found: string[] = [];
+    for await (const calls of pages(meant, narrow, false, signal)) tell(found.push(...calls.filter(({ state = "" }) => takes(state)).map(({ id = "" }) => id)));
+    return found;
+  };
+  const failed = ids({ states: dead }, (state) => dead.includes(state));
+  const lines = async (tell: (found: number) => void, signal: AbortSignal) => {
+    const found: string[] = [];
+    for await (const calls of pages(meant, {}, true, signal)) {
+      tell(found.push(...calls.map(lineOf)));
+      if (found.length >= mostExported) break;
+    }
+    return found;
+  };
+  return (
+    <div className="actions">
+      <span className="muted">{selected.length > 0 ? `${selected.length} selected` : filtered ? "All that match" : "All calls"}:</span>
+      <Act right="RUN_TASK" on={list.socket} aria-keyshortcuts="r" disabled={none || !states.some((state) => dead.includes(state))} title="Those that failed or expired" onClick={() => setDoing("send")}>
+        Send again…
+      </Act>
+      <button disabled={none || states.every(ended)} title="Those that have not ended" onClick={() => setDoing("cancel")}>
+        Cancel…
+      </button>
+      <button disabled={none} onClick={() => setDoing("export")}>
+        Export…
+      </button>
+      {doing === "cancel" && (
+        <Bulk
+          title="Cancel calls" collect={ids({ unfinished: true }, (state) => !ended(state))} work={cancel} verb="Cancel" past="cancelled" danger close={close}
+          question={(total) => (total === 0 ? "None of them is still to end." : `${total} of them have not ended. What they have done until now stays done.`)}
+        />
+      )}
+      {doing === "send" && (
+        <Bulk
+          title="Send again what failed" collect={async (tell, signal) => (await failed(tell, signal)).reverse()} would={(some) => redrive(some, true)} work={(some) => redrive(some, false)}
+          verb="Send" past="sent again" question={(total, would) => `${total} of them failed. ${would} would be sent, the oldest first; each once.`} close={close}
+        />
+      )}
+      {doing === "export" && (
+        <Bulk
+          title="Export calls" collect={lines} together={Infinity} work={async (all) => (download("calls.jsonl", all), all.map(() => ({})))} verb="Save" past="saved" close={close}
+          question={(total) => (total >= mostExported ? `Only the latest ${total} go into a file from here: flowcli ls calls reads more.` : "Each call becomes a line of JSON, with its result or error.")}
+        />
+      )}
+    </div>
+  );
+}

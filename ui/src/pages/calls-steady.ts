@@ -1,0 +1,26 @@
+import { useRef, useState } from "react";
+import type { CallInfo, ListCallsRequest, ListCallsResponse } from "../api/messages";
+import { useLive } from "../live/live";
+
+/** useSteady keeps the first page of a list current, but holds newer calls back until they are asked for: they would move what one is reading. */
+export function useSteady(request: ListCallsRequest) {
+  const top = useLive("Tasks/ListCalls", request, 2000);
+  const [opened] = useState(Date.now);
+  const [, drawAgain] = useState<CallInfo>();
+  const held = useRef<ListCallsResponse>(undefined);
+  // An answer from before the list was opened is shown at once, but not held on to.
+  if (!held.current?.calls && top.at >= opened) held.current = top.data;
+  const latest = (page: ListCallsResponse | undefined): bigint => BigInt(page?.calls?.[0]?.received ?? 0);
+  const behind = !request.ascend && !!held.current?.calls && latest(top.data) > latest(held.current);
+  const steady = useLive("Tasks/ListCalls", behind ? { ...request, until: `${latest(held.current) + 1n}` } : undefined, 2000);
+  if (!behind || (steady.data && !steady.data.calls)) {
+    if (held.current) held.current = top.data;
+    return { live: top, newer: "", showNewer: () => {} };
+  }
+  const newer = top.data?.calls?.filter(({ received = "0" }) => BigInt(received) > latest(held.current)).length;
+  return {
+    live: { ...top, data: { ...(steady.data ?? held.current), total: top.data?.total } },
+    newer: `${newer}${newer === request.rows ? "+" : ""}`,
+    showNewer: () => ((held.current = top.data), drawAgain(top.data?.calls?.[0])),
+  };
+}

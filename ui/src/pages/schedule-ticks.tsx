@@ -1,0 +1,38 @@
+import cronstrue from "cronstrue";
+import { useOnce } from "../live/once";
+import { millis } from "../look/time";
+
+/** cronInWords says a cron line that a node has accepted. Where both days and weekdays are named, cronstrue may join them otherwise than nodes do: then it says nothing. */
+export function cronInWords(cron: string): string {
+  const [, , day = "*", , weekday = "*", more] = cron.trim().split(/\s+/);
+  try {
+    return more || (day !== "*" && weekday !== "*") ? "" : cronstrue.toString(cron, { use24HourTimeFormat: true });
+  } catch {
+    return ""; // a form that only nodes know
+  }
+}
+
+/** Ticks shows when a cron line would tick, on the clocks of its zone, while somebody types it. */
+export function Ticks({ cron, timezone }: { cron: string; timezone: string }) {
+  const { data, error } = useOnce("Objects/PreviewSchedule", cron ? { cron, timezone } : undefined, { pause: 250 });
+  const ticks = (data?.next ?? []).map((at) => inZone(millis(at), timezone));
+  const offset = (tick = "") => tick.slice(tick.lastIndexOf(" "));
+  return (
+    <div className="ticks" role="status">
+      {error ? <span className="warn">{error.info?.reason ?? error.message}</span> : data ? <b>{cronInWords(cron) || "Next"}</b> : <span className="muted">Its next five ticks appear here.</span>}
+      {ticks.map((tick, i) => (
+        <div key={i}>
+          {tick} {i > 0 && offset(tick) !== offset(ticks[i - 1]) && <span className="badge" title="A time that they skip comes right after; one that they show twice, the first time">the clocks have changed</span>}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function inZone(at: number, zone: string): string {
+  try {
+    return new Date(at).toLocaleString("en-GB", { timeZone: zone || "UTC", weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", timeZoneName: "shortOffset" });
+  } catch {
+    return new Date(at).toUTCString(); // nodes know zones that this browser does not
+  }
+}

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { Network, until } from "./network.js";
+import { stage } from "./stage.js";
+import { within } from "./visit.js";
+
+const [beta, gamma] = [new Network(), new Network()];
+const { network, visitor } = stage(async (network) => {
+  await network.start();
+  const { invite = "" } = await network.ask("Access/Invite", {});
+  await Promise.all([beta.start("--name", "beta", "--join", invite), gamma.start("--name", "gamma", "--join", invite)]);
+  await until("a node may be lost", async () => (await network.ask("Objects/GetNetwork", {})).lossesTolerated === 1);
+});
+after(() => Promise.all([beta.remove(), gamma.remove()]));
+
+test("may I lose a node now: not after one was killed; and without a majority nothing offers to write", async () => {
+  const page = await visitor.visit(`${network.url}/ui/nodes`);
+  await page.getByText("3 nodes, 1 may be lost").waitFor({ timeout: within(5) });
+  await gamma.stop("SIGKILL");
+  await page.getByText("2 nodes, none may be lost").waitFor({ timeout: within(5) });
+  await beta.stop("SIGKILL");
+  await page.locator(".trouble", { hasText: /beta.*The object model/ }).waitFor();
+  assert.match((await page.getByRole("button", { name: "Take out of service…", disabled: true }).first().getAttribute("title")) ?? "", /^Not now: /);
+  await visitor.done(page);
+  await network.stop("SIGKILL"); // it would try to hand over to the others
+});
