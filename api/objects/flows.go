@@ -26,8 +26,7 @@ func (o *Service) ListFlows(ctx context.Context, _ *connect.Request[messages.Lis
 	standings := o.standings(bounded)
 	var flows []*messages.ConnectedFlow
 	err := o.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
-		plugs, _ := model.List(view, messages.Kind_KIND_PLUG, model.Filter{}, "", maxFlowPlugs)
-		for _, ids := range connected(plugs) {
+		for _, ids := range connected(allPlugs(view)) {
 			if sockets := o.among(ctx, view, ids, model.Filter{}); len(sockets) > 0 {
 				flows = append(flows, flowOf(sockets, standings))
 			}
@@ -44,6 +43,17 @@ func (o *Service) ListFlows(ctx context.Context, _ *connect.Request[messages.Lis
 		return 1
 	})
 	return rpc.Respond(&messages.ListFlowsResponse{Flows: flows[:min(len(flows), maxFlows)], Total: int64(len(flows))}, rpc.Annotate(ctx, err, "list", "flows"))
+}
+
+func allPlugs(view kv.View) (plugs []*messages.Object) {
+	for after := ""; len(plugs) < maxFlowPlugs; after = plugs[len(plugs)-1].Id {
+		page, _ := model.List(view, messages.Kind_KIND_PLUG, model.Filter{}, after, messages.MaxPageRows)
+		if len(page) == 0 {
+			break
+		}
+		plugs = append(plugs, page...)
+	}
+	return plugs
 }
 
 // connected gives the ids of the sockets of each connected component.
