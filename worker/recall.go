@@ -17,7 +17,8 @@ type marks interface {
 	begun() (below uint64) // works with lower ones have begun, or were found taken back
 }
 
-// visible is far more than what one processor writes takes to be seen by the others.
+// visible is far more than what one processor writes takes to be seen by the others. It must
+// stay above FRESH of nodejs/live.cjs.
 const visible = 100 * time.Microsecond
 
 // Recall takes back the works that the worker has not begun, and gives how many: the

@@ -56,7 +56,15 @@ func TestRecalledWorksDoNotRun(t *testing.T) {
 // TestRecallAtAnyMoment: each work is either run or taken back, never both, and
 // whoever waits for one hears of it.
 func TestRecallAtAnyMoment(t *testing.T) {
-	s := start(t, noting)
+	t.Run("Python", func(t *testing.T) { recallAtAnyMoment(t, start(t, noting)) })
+	t.Run("Node.js", func(t *testing.T) {
+		// Each call takes a moment, or all would be over before any is taken back.
+		recallAtAnyMoment(t, inNodeJS(t, `const ran = []; exports.told = () => ran
+exports.note = n => { ran.push(n); for (const end = performance.now() + n % 5 / 50; performance.now() < end;); }`))
+	})
+}
+
+func recallAtAnyMoment(t *testing.T, s *subject) {
 	expect[Ready](s)
 	var sent, ran []int // sent: those that an answer is awaited for
 	hear := func(e Event) {

@@ -1,7 +1,12 @@
 'use strict';
 // What is told of an error.
 
+const { inspect } = require('node:util');
+
 const MAX_MESSAGE = 4096;
+
+/** Shows something that was thrown and is no Error. @param {unknown} thrown */
+const shown = (thrown) => (typeof thrown === 'object' ? inspect(thrown, { breakLength: Infinity }) : String(thrown));
 
 /** Keeps the beginning and the end of a text, as bytes. @param {string} text @param {number} bound */
 function bounded(text, bound) {
@@ -26,7 +31,7 @@ function classes(error) {
 
 /** The frames of people's own code, and what caused the error. @param {unknown} error @returns {string} */
 function trace(error) {
-  if (!(error instanceof Error)) return String(error);
+  if (!(error instanceof Error)) return shown(error);
   const lines = String(error.stack ?? error).split('\n').filter((line) => !/^\s+at .*(\(|\s|file:\/\/)(node:|.*[\\/]runner-[0-9a-f]{12}[\\/])/.test(line));
   return lines.join('\n') + (error.cause === undefined ? '' : `\ncaused by ${trace(error.cause)}`);
 }
@@ -36,7 +41,7 @@ function failure(error, most) {
   let message = '';
   let stack = '';
   try {
-    message = error instanceof Error ? error.message : String(error);
+    message = error instanceof Error ? String(error.message) : shown(error);
     stack = trace(error);
   } catch {
     message ||= 'its message cannot be shown';

@@ -4,16 +4,21 @@
 // a copy of eight bytes is whole on the processors that Node.js runs on.
 
 const fs = require('node:fs');
+const { performance } = require('node:perf_hooks');
 
 const LIVE = 5;
 const HEAD = 8 * 8;
 const FIRST = 32 << 10;
 const [TAKEN_BACK, COME, CALL, PRINTED, PROGRESS] = [0, 8, 16, 24, 40]; // where the numbers are
+const FRESH = 0.08; // milliseconds; less than `visible` of worker/recall.go
 
 class Live {
   constructor() {
     this.size = fs.fstatSync(LIVE).size - HEAD - FIRST;
     this.numbers = Buffer.alloc(3 * 8);
+    this.words = new Uint32Array(2); // of one number, the low half first
+    this.takenBack = 0;
+    this.readAt = -Infinity;
   }
 
   /** @param {number} at @param {...number} numbers */
@@ -27,13 +32,22 @@ class Live {
 
   /**
    * Says whether a request may begin. Its own number comes first: so this process or the node sees the other's,
-   * whatever happens at the same time.
+   * whatever happens at the same time. The node's number is not read again while it is FRESH: after changing it, the
+   * node waits longer than that before it looks at this one.
    * @param {number} seq
    */
   begins(seq) {
-    this.put(COME, seq + 1);
-    fs.readSync(LIVE, this.numbers, 0, 8, TAKEN_BACK);
-    return this.numbers.readUInt32LE(4) * 2 ** 32 + this.numbers.readUInt32LE(0) <= seq;
+    const { words } = this;
+    words[0] = seq + 1;
+    words[1] = (seq + 1) / 2 ** 32;
+    fs.writeSync(LIVE, words, 0, 8, COME);
+    const now = performance.now();
+    if (now - this.readAt >= FRESH) {
+      fs.readSync(LIVE, words, 0, 8, TAKEN_BACK);
+      this.takenBack = words[1] * 2 ** 32 + words[0];
+      this.readAt = now;
+    }
+    return this.takenBack <= seq;
   }
 
   /** Shows how far a call is. @param {number} seq @param {number} done @param {number} total */

@@ -2,10 +2,12 @@
 // Requests and answers, as frames; worker/frame.go lays them out.
 
 const fs = require('node:fs');
+const { Socket } = require('node:net');
 
 const REQUESTS = 3;
 const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
+const PIECE = 64 << 10; // what a pipe holds
 const HELLO = 2;
 const [READY, BEGUN, RESULT, DONE, LEFT] = [1, 2, 3, 4, 5];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT] = [1, 2, 5, 6];
@@ -14,49 +16,18 @@ const IDS = 36; // bytes of an id
 /**
  * What stands together in a request since it is mostly as it was for the one before: it is read once.
  * @typedef {{bytes: Buffer, attempt: string, name: string, socket: string, trace: string}} Target
- * @typedef {{started: number, ended: number, outcome: number, result: string | Buffer, log: Buffer, texts: Buffer[]}} Answer times are microseconds
+ * @typedef {{started: number, ended: number, outcome: number, result: string, log: Buffer, texts: Buffer[]}} Answer times are microseconds
  */
 
 /** Writes all of it, also where the other end is slow. @param {number} fd @param {Uint8Array} data */
-function writeAll(fd, data) {
-  for (let at = 0; at < data.length; ) {
+function writeAll(fd, data, size = data.length) {
+  for (let at = 0; at < size; ) {
     try {
-      at += fs.writeSync(fd, data, at);
+      at += fs.writeSync(fd, data, at, size - at);
     } catch (error) {
       if (/** @type {NodeJS.ErrnoException} */ (error).code !== 'EAGAIN') throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1); // standard output may not block
     }
-  }
-}
-
-/** Cuts what comes into frames: of each the type, and what is behind it. */
-class Frames {
-  constructor() {
-    /** @type {Buffer[]} */
-    this.chunks = [];
-    this.have = 0;
-    this.want = 4;
-  }
-
-  /** @param {Buffer} chunk @param {(type: number, body: Buffer) => void} each */
-  add(chunk, each) {
-    this.chunks.push(chunk);
-    this.have += chunk.length;
-    if (this.have < this.want) return; // a large frame comes in many pieces: they are joined once
-    let data = this.chunks.length === 1 ? chunk : Buffer.concat(this.chunks);
-    this.want = 4;
-    while (data.length >= 4) {
-      const size = data.readUInt32BE(0);
-      if (size < 1 || size > MAX_FRAME) throw new Error(`the node sent a frame of ${size} bytes`);
-      if (data.length < 4 + size) {
-        this.want = 4 + size;
-        break;
-      }
-      each(data[4], data.subarray(5, 4 + size));
-      data = data.subarray(4 + size);
-    }
-    this.chunks = data.length ? [data] : [];
-    this.have = data.length;
   }
 }
 
@@ -72,82 +43,142 @@ function readHello() {
   return JSON.parse(frame.toString('utf8', 1));
 }
 
-const [CALL, TRACKING, TARGET] = [8, 8 + IDS, 8 + 2 * IDS + 4]; // where the parts of a request begin
+const [SEQ, CALL, TRACKING, TARGET] = [5, 13, 13 + IDS, 13 + 2 * IDS + 4]; // where the parts of a request begin
 
-/** @type {Target} */
-let last = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '' };
+// A Buffer's own methods check their arguments at length; those of a DataView become single instructions.
+const viewOf = (/** @type {Buffer} */ data) => new DataView(data.buffer, data.byteOffset, data.length);
 
-/** A call's frame. */
-class Request {
-  /** @param {Buffer} body */
-  constructor(body) {
-    this.body = body;
-    this.seq = body.readUInt32BE(0) * 2 ** 32 + body.readUInt32BE(4); // below 2**53 for longer than a worker lives
-    this.end = TARGET + body.readUInt32BE(TARGET - 4);
-    if (last.bytes.compare(body, TARGET, this.end)) {
-      const socket = TARGET + 6 + body.readUInt16BE(TARGET + 4);
-      const [name, trace = ''] = body.toString('utf8', socket, this.end).split('\0'); // the latter of a call that is traced
-      last = {
-        bytes: Buffer.from(body.subarray(TARGET, this.end)),
-        attempt: String(body.readUInt32BE(TARGET)),
-        name: body.toString('utf8', TARGET + 6, socket),
-        socket: name,
-        trace,
-      };
-    }
-    this.target = last;
+/** The calls that have come. They are read where they lie, and the fields are those of the one that was taken last. */
+class Requests {
+  constructor() {
+    this.usual = Buffer.alloc(2 * PIECE);
+    this.data = this.usual;
+    this.view = viewOf(this.data);
+    // The call that was taken lies from begin to end, its arguments from values on; what has been read ends at filled.
+    this.begin = this.values = this.end = this.filled = 0;
+    this.seq = 0;
+    /** @type {Target} */
+    this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '' };
+  }
+
+  /** Waits for more bytes; false: the node has closed the pipe. */
+  read() {
+    this.makeRoom();
+    const bytes = fs.readSync(REQUESTS, this.data, this.filled, PIECE, null);
+    this.filled += bytes;
+    return bytes > 0;
+  }
+
+  /** Has the event loop read from now on. @param {() => void} came is called after each piece */
+  listen(came) {
+    const buffer = Buffer.alloc(PIECE);
+    const callback = (/** @type {number} */ bytes) => {
+      this.makeRoom();
+      this.filled += buffer.copy(this.data, this.filled, 0, bytes);
+      came();
+      return true;
+    };
+    const options = { fd: REQUESTS, readable: true, writable: false, onread: { buffer, callback } };
+    return new Socket(options);
+  }
+
+  /** Makes room for the rest of the next frame and one more piece. The call that was taken is lost. */
+  makeRoom() {
+    const left = this.filled - this.end;
+    const size = left < 4 ? 1 : this.view.getUint32(this.end);
+    if (size < 1 || size > MAX_FRAME) throw new Error(`the node sent a frame of ${size} bytes`);
+    const room = 4 + size + PIECE;
+    if (!this.end && room <= this.data.length) return;
+    const data = room > this.usual.length ? Buffer.allocUnsafe(room) : this.usual;
+    if (left) this.data.copy(data, 0, this.end, this.filled);
+    if (data !== this.data) this.view = viewOf((this.data = data));
+    this.begin = this.end = 0;
+    this.filled = left;
+  }
+
+  /** Takes the next call, if all of it has come. */
+  take() {
+    const { view, end: at } = this;
+    if (at + 4 > this.filled || at + 4 + view.getUint32(at) > this.filled) return false;
+    this.begin = at;
+    this.values = at + TARGET + view.getUint32(at + TARGET - 4);
+    this.end = at + 4 + view.getUint32(at);
+    this.seq = view.getUint32(at + SEQ) * 2 ** 32 + view.getUint32(at + SEQ + 4); // below 2**53 for longer than a worker lives
+    const { bytes } = this.target;
+    let same = bytes.length === this.values - at - TARGET;
+    for (let i = 0; same && i < bytes.length; i++) same = bytes[i] === this.data[at + TARGET + i];
+    if (!same) this.target = targetOf(Buffer.from(this.data.subarray(at + TARGET, this.values)));
+    return true;
+  }
+
+  /** An id of the call; empty when none is taken. @param {number} at */
+  id(at) {
+    return this.end ? this.data.toString('latin1', this.begin + at, this.begin + at + IDS) : '';
   }
 
   get call() {
-    return this.body.toString('latin1', CALL, TRACKING);
+    return this.id(CALL);
   }
 
   get tracking() {
-    return this.body.toString('latin1', TRACKING, TRACKING + IDS);
+    return this.id(TRACKING);
   }
 
   /** JSON: those by position, and last an object of those by name. */
-  get values() {
-    return this.body.toString('utf8', this.end);
+  get arguments() {
+    return this.data.toString(undefined, this.values, this.end);
   }
 }
 
-/** Says that a call begins, or that it was taken back. @param {boolean} begins @param {Request} request */
-function writeBegun(begins, request) {
-  const frame = Buffer.allocUnsafe(13);
-  frame.writeUInt32BE(9, 0);
-  frame[4] = begins ? BEGUN : LEFT;
-  request.body.copy(frame, 5, 0, 8);
-  writeAll(ANSWERS, frame);
+/** @param {Buffer} bytes @returns {Target} */
+function targetOf(bytes) {
+  const behindName = 6 + bytes.readUInt16BE(4);
+  const [socket, trace = ''] = bytes.toString('utf8', behindName).split('\0'); // the latter of a call that is traced
+  return { bytes, attempt: String(bytes.readUInt32BE(0)), name: bytes.toString('utf8', 6, behindName), socket, trace };
 }
 
 const small = Buffer.alloc(4096); // most answers are made in the same place
+const head = viewOf(small);
+const [RESULT_HEAD, DONE_HEAD] = [30, 59];
 
-/** Tells how a call ended, and whether the next one begins. @param {Request} request @param {Answer} answer @param {boolean} next */
-function writeAnswer(request, answer, next) {
+/** Puts a product into eight bytes of the head, without the cost of a BigInt. @param {number} at @param {number} n @param {number} times */
+function put(at, n, times) {
+  const high = Math.floor(n / 2 ** 32);
+  const low = (n - high * 2 ** 32) * times;
+  head.setUint32(at, high * times + Math.floor(low / 2 ** 32));
+  head.setUint32(at + 4, low); // takes the low 32 bits
+}
+
+/** Says that a call begins, or that it was taken back. @param {boolean} begins @param {number} seq */
+function writeBegun(begins, seq) {
+  head.setUint32(0, 9);
+  small[4] = begins ? BEGUN : LEFT;
+  put(5, seq, 1);
+  writeAll(ANSWERS, small, 13);
+}
+
+/** Tells how a call ended, and whether the next one begins. @param {number} seq @param {Answer} answer @param {boolean} next */
+function writeAnswer(seq, answer, next) {
   const { result, log, texts } = answer;
   const plain = answer.outcome === OK && !log.length && !texts.length; // as after most calls
-  const head = plain ? 30 : 59;
-  const fits = plain && typeof result === 'string' && result.length < 1000; // a character has three bytes at most
-  const parts = fits ? [] : [typeof result === 'string' ? Buffer.from(result) : result, ...(plain ? [] : [log, ...texts])];
-  let size = fits ? small.write(result, head) : 0;
-  for (const part of parts) size += part.length;
-  const frame = fits ? small : Buffer.allocUnsafe(head + size);
-  frame.writeUInt32BE(head - 4 + size, 0);
-  frame[4] = plain ? RESULT : DONE;
-  frame[5] = next ? 1 : 0;
-  request.body.copy(frame, 6, 0, 8);
-  frame.writeBigInt64BE(BigInt(answer.started) * 1000n, 14);
-  frame.writeBigInt64BE(BigInt(answer.ended) * 1000n, 22);
-  if (!plain) {
-    frame[30] = answer.outcome;
-    for (let i = 0; i < 7; i++) frame.writeUInt32BE(parts[i]?.length ?? 0, 31 + 4 * i);
+  small[4] = plain ? RESULT : DONE;
+  small[5] = next ? 1 : 0;
+  put(6, seq, 1);
+  put(14, answer.started, 1000);
+  put(22, answer.ended, 1000);
+  if (plain && result.length < 1000) {
+    const size = RESULT_HEAD + small.write(result, RESULT_HEAD); // it fits: a character has three bytes at most
+    head.setUint32(0, size - 4);
+    return writeAll(ANSWERS, small, size);
   }
-  let at = head;
-  for (const part of parts) at += part.copy(frame, at);
-  writeAll(ANSWERS, frame.subarray(0, head + size));
+  const parts = [Buffer.from(result), log, ...texts];
+  small[RESULT_HEAD] = answer.outcome;
+  for (let i = 0; i < 7; i++) head.setUint32(RESULT_HEAD + 1 + 4 * i, parts[i]?.length ?? 0);
+  const frame = Buffer.concat([small.subarray(0, plain ? RESULT_HEAD : DONE_HEAD), ...parts]);
+  frame.writeUInt32BE(frame.length - 4);
+  writeAll(ANSWERS, frame);
 }
 
 const writeReady = () => writeAll(ANSWERS, Buffer.from([0, 0, 0, 1, READY]));
 
-module.exports = { REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, Frames, Request, readHello, writeAll, writeBegun, writeAnswer, writeReady };
+module.exports = { REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, Requests, readHello, writeAll, writeBegun, writeAnswer, writeReady };

@@ -2,7 +2,7 @@
 // Runs the functions of one module for the node that started this process, as python/runner.py does for Python.
 // Requests come on file descriptor 3, answers go out on 4; worker/frame.go has the layouts.
 
-const fs = require('node:fs');
+const { performance } = require('node:perf_hooks'); // the global is a getter
 const pipe = require('./pipe.cjs');
 const { Live } = require('./live.cjs');
 const { Log, capture } = require('./printing.cjs');
@@ -12,7 +12,7 @@ const { bounded, failure } = require('./failures.cjs');
 const { Variables } = require('./state.cjs');
 
 /**
- * @typedef {InstanceType<typeof pipe.Request>} Request
+ * @typedef {InstanceType<typeof pipe.Requests>} Request
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {{module: string, file: string, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
@@ -37,7 +37,14 @@ class Retry extends Error {
 
 const NONE = Buffer.alloc(0);
 const CLEANS_UP = 1000; // milliseconds for a function that was told to end, before the node ends it
+const TURN = 10; // milliseconds of calls after which the event loop gets a turn
 const exit = process.exit;
+/**
+ * Runs all ticks and promise callbacks that are due. Should Node.js drop it (https://nodejs.org/api/deprecations.html#DEP0134),
+ * a turn of the loop does the same.
+ * @type {(() => void) | undefined}
+ */
+const runTicks = Reflect.get(process, '_tickCallback');
 
 class Runner {
   /** @param {Hello} hello */
@@ -47,12 +54,10 @@ class Runner {
     this.live = new Live();
     this.log = new Log(hello.max_log, this.live);
     this.module = new Module(hello.module, hello.functions ?? {});
-    /** @type {Request[]} */
-    this.queue = [];
-    this.frames = new pipe.Frames();
-    this.chunk = Buffer.alloc(64 << 10); // what a pipe holds
+    this.requests = new pipe.Requests();
     this.ending = false;
-    this.events = false; // its functions need the event loop while none runs
+    /** Is there once functions need the event loop. @type {import('node:net').Socket | null} */
+    this.socket = null;
     this.resources = process.getActiveResourcesInfo().length;
     /** What ends the running call from outside. @type {((error: unknown) => void) | null} */
     this.interrupt = null;
@@ -82,55 +87,78 @@ class Runner {
     pipe.writeReady();
   }
 
-  /**
-   * Waits for calls; gives false when the node has closed the pipe. As long as no function has left anything for the
-   * event loop to do, the process waits in the read itself, which takes a third of the time.
-   */
-  async receive() {
-    await new Promise(setImmediate);
-    this.events ||= process.getActiveResourcesInfo().length > this.resources;
-    const read = this.events
-      ? await new Promise((resolve, reject) => fs.read(pipe.REQUESTS, this.chunk, 0, this.chunk.length, null, (error, n) => (error ? reject(error) : resolve(n))))
-      : fs.readSync(pipe.REQUESTS, this.chunk);
-    this.frames.add(Buffer.from(this.chunk.subarray(0, read)), (_, body) => this.queue.push(new pipe.Request(body)));
-    return read > 0;
-  }
-
   thisCall() {
-    const { request, aborts, live } = this;
-    if (!request) throw new Error('no call is running');
+    const { requests, aborts, live } = this;
+    const { seq, call, tracking, target } = requests;
+    if (!call) throw new Error('no call is running');
     return {
-      id: request.call, key: request.call, attempt: Number(request.target.attempt), tracking: request.tracking, socket: request.target.socket, traceparent: request.target.trace, signal: aborts.signal,
-      progress: (/** @type {number} */ done, /** @type {number} */ total) => live.progress(request.seq, done, total),
+      id: call, key: call, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, signal: aborts.signal,
+      progress: (/** @type {number} */ done, /** @type {number} */ total) => live.progress(seq, done, total),
     };
   }
 
-  /** Runs the calls that have come, one after the other. An answer says whether the next call begins. */
-  async serve() {
-    let begun = false;
-    while (!this.ending) {
-      const request = this.queue.shift();
-      if (!request) {
-        if (await this.receive()) continue;
-        break;
-      }
+  /**
+   * Waits for calls in the read itself, as long as no function has left anything for the event loop to do: a turn of
+   * the loop costs as much as a call. It still gets one now and then, for timers that keep no process alive.
+   */
+  serveBlocking() {
+    const until = performance.now() + TURN;
+    do {
+      if (process.getActiveResourcesInfo().length > this.resources) return this.listen().resume();
+      if (!this.requests.read()) exit(0);
+      this.serve(false);
+      if (this.socket) return;
+      runTicks?.();
+    } while (runTicks && this.since < until);
+    this.turn();
+  }
+
+  /** Goes on in a tick, since an immediate counts as an active resource while it runs. */
+  turn() {
+    setImmediate(() => process.nextTick(() => this.serveBlocking()));
+  }
+
+  /** From now on calls come through the event loop. The socket is paused while some run. */
+  listen() {
+    if (this.socket) return this.socket;
+    setInterval(() => {}, 1 << 30); // Node.js ends when nothing is left that could settle a promise
+    return (this.socket = this.requests.listen(() => this.serve(false)).on('end', () => exit(0)));
+  }
+
+  /** Runs the calls that have come, one after the other. @param {boolean} begun the last answer has said that the next call begins */
+  serve(begun) {
+    const { requests } = this;
+    while (begun || requests.take()) {
       if (!begun) {
-        begun = this.live.begins(request.seq);
-        pipe.writeBegun(begun, request);
+        begun = this.live.begins(requests.seq);
+        pipe.writeBegun(begun, requests.seq);
+        if (!begun) continue;
       }
-      if (!begun) continue;
-      const running = this.run(request);
-      const answer = running instanceof Promise ? await running : running;
-      this.log.seq = null;
-      begun = !this.ending && this.queue.length > 0 && this.live.begins(this.queue[0].seq);
-      pipe.writeAnswer(request, answer, begun);
+      const running = this.run(requests);
+      if (running instanceof Promise) {
+        void running.then((answer) => this.serve(this.tell(answer)));
+        return;
+      }
+      begun = this.tell(running);
     }
-    exit(0);
+    this.socket?.resume();
+  }
+
+  /** Answers the running call, and says whether the next one begins. @param {Answer} answer */
+  tell(answer) {
+    const { requests } = this;
+    const { seq } = requests;
+    this.log.seq = null;
+    const more = !this.ending && requests.take();
+    const begun = more && this.live.begins(requests.seq);
+    pipe.writeAnswer(seq, answer, begun);
+    if (more && !begun) pipe.writeBegun(false, requests.seq);
+    if (this.ending) exit(0);
+    return begun;
   }
 
   /** Waits only for what is a promise: most calls are over at once. @param {Request} request @returns {Answer | Promise<Answer>} */
   run(request) {
-    this.request = request;
     this.log.seq = request.seq;
     this.started = Date.now() * 1000;
     this.since = performance.now();
@@ -142,7 +170,7 @@ class Runner {
         [this.call, this.holder] = this.module.find(name);
         this.name = name;
       }
-      const bound = this.module.bind(name, decode(request.values));
+      const bound = this.module.bind(name, decode(request.arguments));
       routed = bound.routed;
       const value = this.call.apply(this.holder, bound.values);
       return typeof value?.then === 'function' ? this.wait(value, routed) : this.result(value, routed);
@@ -153,22 +181,19 @@ class Runner {
 
   /** Waits for a promise, or for what ends the call from outside. @param {Promise<unknown>} value @param {Record<string, object>} routed */
   async wait(value, routed) {
-    this.events = true;
-    const outside = new Promise((_, reject) => (this.interrupt = reject));
+    this.listen().pause();
     process.on('SIGTERM', this.end); // else the signal ends the process: a function that computes would never hear of it
-    const alive = setInterval(() => {}, 1 << 30); // Node.js ends when nothing is left that could settle a promise
     try {
-      return this.result(await Promise.race([value, outside]), routed);
+      return this.result(await new Promise((resolve, reject) => value.then(resolve, (this.interrupt = reject))), routed);
     } catch (error) {
       return this.failure(error, routed);
     } finally {
       this.interrupt = null;
-      clearInterval(alive);
       process.off('SIGTERM', this.end);
     }
   }
 
-  /** @param {number} outcome @param {string | Buffer} result @param {Buffer[]} texts @returns {Answer} */
+  /** @param {number} outcome @param {string} result @param {Buffer[]} texts @returns {Answer} */
   answer(outcome, result, texts) {
     return { outcome, result, texts, log: this.log.take(), started: this.started, ended: this.started + Math.round((performance.now() - this.since) * 1000) };
   }
@@ -224,7 +249,7 @@ async function main() {
     pipe.writeAll(2, Buffer.from(`${error instanceof Error ? error.stack : error}\n`));
     exit(70);
   }
-  await runner.serve();
+  runner.turn();
 }
 
 void main();

@@ -1,9 +1,19 @@
 'use strict';
 // What a call changes of the process, and the next one is to find as it was.
 
+const process = require('node:process'); // the global is a getter
 const { syncBuiltinESMExports } = require('node:module');
 
-/** @typedef {InstanceType<typeof import('./pipe.cjs').Request>} Request */
+/** @typedef {InstanceType<typeof import('./pipe.cjs').Requests>} Request */
+
+const real = process.env;
+
+/** Dates follow TZ of the real environment (https://nodejs.org/api/cli.html#tz). @param {string | undefined} zone */
+function setZone(zone) {
+  if (zone === real.TZ) return;
+  if (zone === undefined) delete real.TZ;
+  else real.TZ = zone;
+}
 
 /**
  * The environment's variables. The C library never frees what is set in the real environment, and each call has names
@@ -20,6 +30,7 @@ class Variables {
     this.changed = false;
     const set = (/** @type {any} */ all, /** @type {string | symbol} */ name, /** @type {unknown} */ value) => {
       this.changed = true;
+      if (name === 'TZ') setZone(String(value));
       return Reflect.defineProperty(all, name, { value: String(value), writable: true, enumerable: true, configurable: true });
     };
     process.env = new Proxy(this.now, {
@@ -27,6 +38,7 @@ class Variables {
       defineProperty: (all, name, { value }) => set(all, name, value),
       deleteProperty: (all, name) => {
         this.changed = true;
+        if (name === 'TZ') setZone(undefined);
         return Reflect.deleteProperty(all, name);
       },
     });
@@ -58,6 +70,7 @@ class Variables {
     if (this.changed) {
       for (const name of Object.keys(this.now)) delete this.now[name];
       Object.assign(this.now, this.first);
+      setZone(this.first.TZ);
       this.name();
       this.changed = false;
     }
