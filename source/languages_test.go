@@ -43,6 +43,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		"tools/backup-all.sh": "#!/bin/bash\n# Saves all.\nsave() { :; }\n_own() { :; }\nfunction load { :; }\n",
 		"deep/one/x.js":       "exports.f = () => 1",
 		"deep/two/x.js":       "exports.f = () => 1",
+		"dos.sh":              "f() {\r\n:\r\n}\r\n",
 		"broken.js":           "exports.f = () => {",
 		"typed.ts":            "export function f(x: number): number { return x }",
 	})
@@ -54,6 +55,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		{"", "both.js", "g()"},
 		{"tools.backup-all", "", "save(*words,**variables) load(*words,**variables)"},
 		{"x", "", "the repository has several; name the file (--modulepath) of one: deep/one/x.js, deep/two/x.js"},
+		{"dos", "", "its lines end with CRLF"},
 		{"broken", "", "cannot be read by Node.js"},
 		{"order", "", "the repository has no such module; there are: orders, "},
 	} {

@@ -3,6 +3,7 @@ package source
 import (
 	"bytes"
 	"context"
+	"errors"
 	"maps"
 	"os/exec"
 	"slices"
@@ -54,6 +55,9 @@ func words() []*messages.Parameter {
 // shellFunctions gives the functions at the top of a script whose names do not begin with _. One that is defined
 // again takes the first one's place.
 func shellFunctions(text []byte, file string) (functions []*messages.Function, err error) {
+	if ends := bytes.Count(text, []byte("\n")); ends > 0 && ends == bytes.Count(text, []byte("\r\n")) { // the parser takes them, and bash does not
+		return nil, errors.New("its lines end with CRLF; save it with LF")
+	}
 	script, err := syntax.NewParser(syntax.KeepComments(true), syntax.Variant(syntax.LangBash)).Parse(bytes.NewReader(text), file)
 	if err != nil {
 		return nil, err

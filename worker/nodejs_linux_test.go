@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,6 +46,7 @@ module.exports = {
   price: (order, {vat = 0.2, country}) => [order, vat, country], nothing() {}, exits() { process.exit(0) },
   map: () => new Map([["a", new Set([1])]]), date: () => new Date(0), call: () => [process.env.FLOW_CALL === elasticcode.thisCall().id, process.env.FLOW_SOCKET],
   set: () => { process.env.LEFT = 1; process.chdir("/"); return process.env.LEFT }, left: () => [process.env.LEFT === undefined, process.cwd() !== "/"],
+  zone: () => { process.env.TZ = "Asia/Tokyo"; return new Date(0).getHours() },
   into: (x, plugs) => { plugs.big = x },
 }`, takes("same", "x"), takes("minus", "a", "b"), takes("later", "x"), takes("price", "order", "*", "vat", "country"), takes("into", "x", "plugs"))
 	expect[Ready](s)
@@ -61,6 +63,7 @@ module.exports = {
 		{"minus", []string{`b=3`, `a=5`}, `2`},
 		{"later", []string{`7`}, `7`},
 		{"price", []string{`1`, `country="at"`}, `[1,0.2,"at"]`},
+		{"zone", nil, `9`},
 		{"nothing", nil, `null`},
 		{"exits", nil, `null`},
 		{"map", nil, `{"a":[1]}`},
@@ -84,6 +87,7 @@ class Empty extends RangeError {}
 exports.empty = () => { throw new Empty("no stock") }
 exports.later = async () => { throw new TypeError("later") }
 exports.lost = () => new Promise(() => { setTimeout(() => { throw new Error("in a timer") }) })
+exports.plain = () => { throw { status: 404 } }
 exports.nan = () => ({ rate: NaN })
 exports.bytes = () => Buffer.from("x")
 exports.one = x => x
@@ -98,6 +102,7 @@ exports.circle = () => { const a = {}; a.a = a; return a }
 		{"empty", "Empty", "no stock", "RangeError Error"},
 		{"later", "TypeError", "later", "Error"},
 		{"lost", "Error", "in a timer", ""},
+		{"plain", "thrown", "{ status: 404 }", ""},
 		{"nan", "bad_result", `nan: result, at "rate", is NaN, which is not JSON`, ""},
 		{"bytes", "bad_result", `bytes: result is of type Buffer; return a text: toString(), or base64`, ""},
 		{"circle", "bad_result", `circle: result is not JSON: Converting circular structure to JSON`, ""},
@@ -133,6 +138,34 @@ exports.die = () => { console.log("last words"); process.kill(process.pid, "SIGK
 	if e := expect[Exited](s); string(e.Log) != "last words\n" {
 		t.Errorf("it ended %s with %q", e.Reason, e.Log)
 	}
+}
+
+// TestNodeJSReadsCallsOfAnySize: frames lie across reads, both before and after the event loop has taken over.
+func TestNodeJSReadsCallsOfAnySize(t *testing.T) {
+	s := inNodeJS(t, `exports.now = x => x; exports.later = x => new Promise(r => setTimeout(r, 1, x))`)
+	expect[Ready](s)
+	random := rand.New(rand.NewPCG(1, 2))
+	var texts []string
+	for i := range 120 {
+		texts = append(texts, `"`+strings.Repeat("é", random.IntN(1<<random.IntN(19)))+`"`)
+		s.send([]string{"now", "later"}[i/60*i%2], texts[i])
+	}
+	for len(texts) > 0 {
+		if d, done := expect[Event](s).(*Done); done {
+			if string(d.Result) != texts[0] {
+				t.Fatalf("%d bytes came back of %d: %v", len(d.Result), len(texts[0]), d.Failure)
+			}
+			texts = texts[1:]
+		}
+	}
+}
+
+// TestNodeJSFinishesWhatACallLeft, though no other call comes.
+func TestNodeJSFinishesWhatACallLeft(t *testing.T) {
+	s := inNodeJS(t, `exports.leave = () => { Promise.resolve().then(() => process.nextTick(() => setTimeout(() => process.exit(7), 20))) }`)
+	expect[Ready](s)
+	s.call("leave")
+	expect[Exited](s)
 }
 
 // TestNodeJSCleansUp: a function hears of its end by the signal of its call.

@@ -55,6 +55,40 @@ bad() { echo "no such order" >&2; exit 3; }
 	}
 }
 
+func TestScriptsAsPeopleWriteThem(t *testing.T) {
+	s := inShell(t, `set -eu
+beside() { ls "$(dirname "$0")"; }
+same() { echo "$1"; }
+complain() { echo "no such order"; return 2; }
+if [[ $0 -ef $BASH_SOURCE ]]; then echo main; fi
+"$@"
+`, nil)
+	expect[Ready](s)
+	for _, c := range []struct{ function, argument, want string }{
+		{"beside", `1`, `"functions.sh"`},
+		{"same", `"12345e678"`, `"12345e678"`},
+		{"complain", `1`, "complain exited with status 2: no such order"},
+		{"same", `"a\u0000"`, "an argument has a NUL"},
+		{"same", `BASH_ENV="file"`, "an argument cannot be named BASH_ENV"},
+		{"same", `PATH="."`, "an argument cannot be named PATH"},
+	} {
+		d := s.call(c.function, c.argument)
+		if got := string(d.Result) + d.Failure.GetMessage(); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s(%s) gives %s, want %s", c.function, c.argument, got, c.want)
+		}
+	}
+}
+
+func TestProgramsSayWhyTheyDoNotStart(t *testing.T) {
+	for code, want := range map[string]string{"echo\n": "no first line like #!", "#!/bin/sh\r\n": "CRLF", "#!/no/ruby\n": "missing: /no/ruby"} {
+		s := inShell(t, code, map[string]string{"f": "functions.sh"})
+		expect[Ready](s)
+		if f := s.call("f").Failure; !strings.Contains(f.GetMessage(), want) {
+			t.Errorf("%q fails with %v, want %s", code, f, want)
+		}
+	}
+}
+
 // TestProgramsAreFunctions: executables of any language.
 func TestProgramsAreFunctions(t *testing.T) {
 	s := inShell(t, "#!/usr/bin/env python3\nimport sys\nprint(sys.argv[1:])\n", map[string]string{"list": "functions.sh"})

@@ -32,7 +32,7 @@ function classes(error) {
 /** The frames of people's own code, and what caused the error. @param {unknown} error @returns {string} */
 function trace(error) {
   if (!(error instanceof Error)) return shown(error);
-  const lines = String(error.stack ?? error).split('\n').filter((line) => !/^\s+at .*(\(|\s|file:\/\/)(node:|.*[\\/]runner-[0-9a-f]{12}[\\/])/.test(line));
+  const lines = String(error.stack ?? error).split('\n').filter((line) => !/^\s+at\b.*(\(|\s|file:\/\/)(node:|.*[\\/]runner-[0-9a-f]{12}[\\/])/.test(line));
   return lines.join('\n') + (error.cause === undefined ? '' : `\ncaused by ${trace(error.cause)}`);
 }
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import json
+import math
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -17,10 +20,17 @@ if TYPE_CHECKING:
 CLEANS_UP = 1.5  # seconds for a program that was told to end, before the node ends all
 LAST = 1000  # characters of what a program said last
 
-SOURCE = 'source "$1"; source "$2"; shift 2; "$@"'
+# The script's first word is the command that does nothing: many scripts end with "$@".
+SOURCE = 'source "$1" : "${@:2}"; source "$2"; shift 2; "$@"'
 # For a script whose last line is a condition, as in [[ $0 == "$BASH_SOURCE" ]] && main: with set -e it would end here.
-SOURCE_OF_GUARDED = 'source "$1" || :; source "$2"; shift 2; "$@"'
+SOURCE_OF_GUARDED = 'source "$1" : "${@:2}" || :; source "$2"; shift 2; "$@"'
 OVERRIDES = "overrides.sh"  # in the worker's directory
+
+# Variables that tell shells, loaders and common tools what to run or where to connect. A caller's argument must not.
+RESERVED = re.compile(
+    r"(BASH|LD_|FLOW_|PYTHON|PERL|RUBY|LUA_|GIT_(CONFIG|SSH|EX|ASKPASS|PROXY|SSL|TEMPLATE|TRACE)|SSH_ASKPASS|SSL_CERT|OPENSSL_|CURL_|XDG_|GLIBC_).*"
+    r"|(?i:npm_config_.*|(https?|all|no|ftp)_proxy)|(NODE|TAR|_JAVA|JAVA_TOOL|JDK_JAVA)_OPTIONS|(|CD|CLASS|LOC|NLS|NODE_|GCONV_)PATH"
+    r"|HOME|SHELL|SHELLOPTS|IFS|PS4|ZDOTDIR|TMPDIR|WGETRC|POSIXLY_CORRECT|TRACEPARENT", re.DOTALL)
 
 
 class ExitStatus(Exception):
@@ -49,11 +59,13 @@ class Scripts:
     def find(self, name: str) -> Function:
         if name not in self.functions:
             program = self.programs.get(name)
-            argv = [program] if program else [self.shell, "-c", self.source, self.name, self.file, self.overrides, name]
+            # $0 lies beside the script, for $(dirname "$0"), and is not the script, which would then run its main part.
+            argv = [program] if program else [self.shell, "-c", self.source, self.file + ":" + name, self.file, self.overrides, name]
             self.functions[name] = Function(name, lambda *words, **named: self.run(name, argv, words, named))
         return self.functions[name]
 
     def run(self, name: str, argv: list[str], values: tuple, named: dict[str, Any]) -> Any:
+        check(values, named)
         environment = {**os.environ, "FLOW_ARGUMENTS": json.dumps([*values, named] if named else values, ensure_ascii=False)}
         environment.update((key, word(value)) for key, value in named.items())
         try:
@@ -62,7 +74,7 @@ class Scripts:
         except OSError as error:
             if len(environment["FLOW_ARGUMENTS"]) > 100_000:  # Linux gives each word 128 KiB
                 raise ValueError("the arguments are too long for a program: hand it a file's name instead") from None
-            raise OSError(error.errno, "%s cannot be started: %s" % (name, error.strerror)) from None
+            raise OSError(error.errno, "%s cannot be started: %s" % (name, why_not(argv[0], error))) from None
         said = Said(process)
         try:
             output = process.stdout.read(self.max_result + 2)
@@ -74,8 +86,35 @@ class Scripts:
             said.end()
         if status:
             how = "was ended by signal %d" % -status if status < 0 else "exited with status %d" % status
-            raise ExitStatus("%s %s%s" % (name, how, said.last and ": " + said.last))
+            printed = output.decode("utf-8", "backslashreplace")
+            sys.stderr.write(printed)  # it is no result now, and many scripts complain there
+            last = said.last or printed.strip().rpartition("\n")[2][:LAST]
+            raise ExitStatus("%s %s%s" % (name, how, last and ": " + last))
         return value_of(output)
+
+
+def check(values: tuple, named: dict[str, Any]) -> None:
+    """Refuses arguments that cannot be words and variables."""
+    for name in named:
+        if not name or "=" in name or "\0" in name:
+            raise ValueError("an argument cannot be named %r: that is no name for a variable" % name)
+        if name in os.environ or RESERVED.fullmatch(name):
+            raise ValueError("an argument cannot be named %s: that variable belongs to the environment" % name)
+    if any(isinstance(value, str) and "\0" in value for value in (*values, *named.values())):
+        raise ValueError("an argument has a NUL character, which no program can be given: send it as base64")
+
+
+def why_not(program: str, error: OSError) -> str:
+    """Names the cause where the system's own words mislead: they are about the program's first line."""
+    if error.errno not in (errno.ENOENT, errno.ENOEXEC) or not os.path.isfile(program):
+        return str(error.strerror)
+    with open(program, "rb") as file:
+        first = file.readline(200)
+    if not first.startswith(b"#!"):
+        return "it is no program for this machine, and has no first line like #!/bin/sh"
+    if first.endswith(b"\r\n"):
+        return "its lines end with CRLF; save it with LF"
+    return "its interpreter is missing: " + first[2:].decode(errors="replace").strip()
 
 
 class Said:
@@ -119,6 +158,13 @@ def refuse(constant: str) -> None:
     raise ValueError(constant + " is not JSON")
 
 
+def finite(number: str) -> float:
+    """Refuses what only looks like a number, such as the hash 12345e678."""
+    if math.isinf(float(number)):
+        refuse(number)
+    return float(number)
+
+
 def value_of(output: bytes) -> Any:
     """Gives what a program printed: the value, where it is JSON, else the text without the line's end."""
     text = output.decode("utf-8", "backslashreplace")
@@ -127,6 +173,6 @@ def value_of(output: bytes) -> Any:
     if not text:
         return None
     try:
-        return json.loads(text, parse_constant=refuse)
+        return json.loads(text, parse_constant=refuse, parse_float=finite)
     except ValueError:
         return text
