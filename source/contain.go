@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -61,13 +63,48 @@ func (s *Source) contain(ctx context.Context, p *messages.Processor, c checkout,
 	return nil
 }
 
-// containedPackages installs what requirements name, with the image's own pip, once for all commits that ask for the
-// same, and gives the directory; empty: they name nothing.
+// containedPackages installs the requirements and the project with the image's own pip, and gives the directory; empty:
+// there is nothing to install.
 func (s *Source) containedPackages(ctx context.Context, p *messages.Processor, c checkout, e *messages.Environment, progress func(string)) (string, error) {
 	n, err := needsOf(p, interpreter{Path: e.Interpreter, Version: e.Container.Image}, c)
-	if err != nil || n.Requirements == "" {
+	if err != nil {
 		return "", err
 	}
+	if n.project {
+		whole := n
+		whole.Package = cmp.Or(n.Package, ".") + "/" // so its key differs from that of the requirements alone
+		dir, err := s.installContained(ctx, whole, c, e, progress)
+		if err == nil || ctx.Err() != nil {
+			return dir, err
+		}
+		// The image may well bring all that the project needs, and no tools to build it.
+		s.config.Logger.Warn("cannot install a project in its image; it runs from its checkout", "module", c.module.name, "error", err)
+		progress("the repository cannot be installed in the image: it runs from its checkout")
+		n.project = false
+	}
+	if n.Requirements == "" {
+		return "", nil
+	}
+	return s.installContained(ctx, n, c, e, progress)
+}
+
+// indexVariables are the node's variables that tell pip where packages are, and name no file of the node.
+var indexVariables = []string{"PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL", "PIP_TRUSTED_HOST", "PIP_NO_INDEX", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}
+
+// pipVariables gives pip's environment in a container. Those of the node go by name, and the engine looks them up:
+// their values may hold passwords, and everybody sees a command line.
+func (s *Source) pipVariables(home string) []string {
+	variables := []string{"HOME=" + home, "PIP_NO_CACHE_DIR=1", "PIP_RETRIES=" + cmp.Or(os.Getenv("PIP_RETRIES"), "1")}
+	for _, v := range buildEnvironment(s.config.Inherit) {
+		if name, _, _ := strings.Cut(v, "="); slices.Contains(indexVariables, strings.ToUpper(name)) {
+			variables = append(variables, name)
+		}
+	}
+	return variables
+}
+
+// installContained installs once for all commits that need the same.
+func (s *Source) installContained(ctx context.Context, n needs, c checkout, e *messages.Environment, progress func(string)) (string, error) {
 	key := n.key()
 	dir := filepath.Join(s.config.Dir, "environments", key)
 	waiting, cancel := context.WithTimeoutCause(ctx, buildLimit, fmt.Errorf("whoever installs them has not ended within %v", buildLimit))
@@ -83,7 +120,16 @@ func (s *Source) containedPackages(ctx context.Context, p *messages.Processor, c
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Join(dir, "packages"), 0o755)); err != nil {
 		return "", buildFailure(c, err)
 	}
-	for name, text := range map[string]string{"requirements.txt": n.Requirements, "constraints.txt": n.Constraints} {
+	sources := c.dir
+	if n.Commit != "" { // folders of the repository are built where they lie, and the checkout is read only
+		sources = filepath.Join(dir, "sources")
+		defer os.RemoveAll(sources)
+		if err := copyFiles(c.dir, sources); err != nil {
+			return "", buildFailure(c, err)
+		}
+	}
+	// Python would not find an editable package in pip's --target, which is no site directory.
+	for name, text := range map[string]string{"requirements.txt": editable.ReplaceAllString(n.Requirements, ""), "constraints.txt": n.Constraints} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o600); err != nil {
 			return "", buildFailure(c, err)
 		}
@@ -99,9 +145,12 @@ func (s *Source) containedPackages(ctx context.Context, p *messages.Processor, c
 	if err != nil {
 		return "", buildFailure(c, err)
 	}
-	argv := container.Run(name, filepath.Join(c.dir, filepath.FromSlash(n.Folder)), []string{dir}, []string{c.dir}, []string{"HOME=" + dir}, e.Interpreter)
+	argv := container.Run(name, filepath.Join(sources, filepath.FromSlash(n.Folder)), []string{dir}, []string{c.dir}, s.pipVariables(dir), e.Interpreter)
 	argv = append(argv, "-m", "pip", "install", "--disable-pip-version-check", "--no-input", "--target", filepath.Join(dir, "packages"),
 		"--requirement", filepath.Join(dir, "requirements.txt"), "--constraint", filepath.Join(dir, "constraints.txt"))
+	if n.project {
+		argv = append(argv, filepath.Join(sources, filepath.FromSlash(n.Package)))
+	}
 	install := command{dir: dir, env: buildEnvironment(nil), lock: hold.file, progress: progress, name: "pip", argv: argv}
 	if err := install.run(ctx); err != nil {
 		remove()

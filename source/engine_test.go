@@ -63,3 +63,28 @@ func TestDockerIsTakenWherePodmanDoesNotAnswer(t *testing.T) {
 		t.Errorf("docker was asked: %s%v", log, err)
 	}
 }
+
+// TestAProjectIsInstalledInItsImage, from a copy that its build may write to; one that cannot be runs from its checkout.
+func TestAProjectIsInstalledInItsImage(t *testing.T) {
+	r := newRepository(t, map[string]string{"setup.py": "from setuptools import setup\nsetup(install_requires=['six'])\n", "m.py": "def f(): pass\n"})
+	for status, installed := range []bool{true, false} {
+		podman := filepath.Join(t.TempDir(), "podman")
+		script := strings.Replace(docker, "\n*)", fmt.Sprintf("\n\"run --rm\") exit %d ;;\n*)", status), 1)
+		if err := os.WriteFile(podman, []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", filepath.Dir(podman)+":"+os.Getenv("PATH"))
+		t.Setenv("PIP_INDEX_URL", "file:///index")
+		s, p := newSource(t), r.processor("m")
+		p.UseContainer, p.ContainerImage = true, "shop/orders"
+		var err error
+		if p.ResolvedCommit, _, err = s.Inspect(t.Context(), p); err != nil {
+			t.Fatal(err)
+		}
+		e, err := s.Prepare(t.Context(), p, nil)
+		log, _ := os.ReadFile(podman + ".log")
+		if err != nil || (e.Packages != "") != installed || !strings.Contains(string(log), "/sources\n") || !strings.Contains(string(log), "--env PIP_INDEX_URL ") {
+			t.Errorf("packages in %q, %v; the engine was asked: %s", e.Packages, err, log)
+		}
+	}
+}
