@@ -15,7 +15,9 @@ import (
 type call = *messages.CallInfo
 
 func (r *reading) call() *Table {
-	columns := callColumns()
+	columns := append(callColumns(),
+		column("socket_id", "text", "id of the socket that has its name now", func(c call) any { return r.socketOf(c).GetId() }),
+		column("task_id", "text", "id of that socket's task", func(c call) any { return r.socketOf(c).GetSocket().GetTask() }))
 	for i := range columns {
 		switch columns[i].Name {
 		case "received":
@@ -25,6 +27,14 @@ func (r *reading) call() *Table {
 		}
 	}
 	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openCalls}
+}
+
+// socketOf gives a call's socket; nil: it is gone, or whoever asks may not see it.
+func (r *reading) socketOf(c call) object {
+	if o := r.objects[kindSocket]; o != nil && len(o.byName[c.Socket]) > 0 {
+		return o.byName[c.Socket][0]
+	}
+	return nil
 }
 
 // callColumns has those by which tables of calls are narrowed; received orders them.
@@ -65,6 +75,11 @@ func callColumns() []Column {
 
 // openCalls reads calls in the order in which they were received.
 func (r *reading) openCalls(ctx context.Context, q *Query) (Rows, error) {
+	if q.Columns["socket_id"] || q.Columns["task_id"] {
+		if _, err := r.kind(ctx, kindSocket); err != nil && !errors.Is(err, messages.Denied) {
+			return nil, err
+		}
+	}
 	if id, ok := q.text("id"); ok {
 		return r.oneCall(ctx, id)
 	}

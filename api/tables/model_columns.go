@@ -52,6 +52,7 @@ func (r *reading) plugColumns() []Column {
 		column("target_id", "text", "id of that", func(o object) any { return o.GetPlug().Target }),
 		column("argument", "text", "that it fills; null: the first", func(o object) any { return o.GetPlug().Argument }),
 		column("description", "text", "what it is for", func(o object) any { return o.GetPlug().Description }),
+		column("processor_id", "text", "id of the processor that it belongs to", func(o object) any { return o.GetPlug().Processor }),
 	}
 }
 
@@ -88,6 +89,7 @@ func (r *reading) argumentColumns() []Column {
 		column("kind", "text", "positional_or_keyword, keyword_only, …", func(o object) any { return strings.ToLower(o.GetArgument().Kind.String()) }),
 		column("has_default", "boolean", "calls may leave it out", func(o object) any { return o.GetArgument().HasDefault }),
 		column("default_text", "text", "as written in the code", func(o object) any { return o.GetArgument().DefaultText }),
+		column("type", "text", "JSON types that the code declares; null: any", func(o object) any { return o.GetArgument().Type }),
 	}
 }
 

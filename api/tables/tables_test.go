@@ -77,6 +77,7 @@ func TestStatementsRead(t *testing.T) {
 		"select socket, error from call where id = '" + s.ids[2] + "'":                                                                           {`["sample.fails","ValueError"]`},
 		"select count(*) from call where id = 'none' or id is null":                                                                              {`[0]`},
 		"select name from event where call_id = '" + s.ids[0] + "' and attempt = 0":                                                              {`["received"]`},
+		"select s.name from call c join socket s on s.id = c.socket_id and s.task_id = c.task_id where state = 'failed'":                         {`["sample.fails"]`},
 		"select socket, edited from dead":                                                                                                        {`["sample.fails",0]`},
 		"select name, processor, queue from socket where task = 'fails'":                                                                         {`["sample.fails","proc1","q"]`},
 		"select s.task, count(c.id) from socket s left join call c on c.socket = s.name where s.task in ('fails', 'hold') group by 1 order by 1": {`["fails",1]`, `["hold",0]`},
