@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -40,6 +41,13 @@ func openPostgres(ctx context.Context, a sinkurl.Address, password string) (Targ
 		config.Password = password
 	}
 	connection, err := pgx.ConnectConfig(ctx, config)
+	// pgx tries with TLS and without, and tells of both: one cause is enough.
+	if refused := (*pgconn.PgError)(nil); errors.As(err, &refused) {
+		return nil, refused
+	}
+	if unreached := (*net.OpError)(nil); errors.As(err, &unreached) {
+		return nil, unreached
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/amount"
 	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
@@ -30,7 +31,7 @@ func openRedis(ctx context.Context, a sinkurl.Address, password string) (Target,
 	life := time.Duration(0)
 	if text := u.Query().Get("ttl"); text != "" {
 		var err error
-		if life, err = time.ParseDuration(text); err != nil || life < time.Second {
+		if life, err = amount.Duration(text, time.Second); err != nil || life < time.Second {
 			return nil, fmt.Errorf("ttl %q is no time of a second or more, like 24h", text)
 		}
 	}

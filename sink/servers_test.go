@@ -91,7 +91,7 @@ func TestRedisHasEachCallOnce(t *testing.T) {
 	if server == nil {
 		sinktest.Skipped(t, missing)
 	}
-	writeTwice(t, open(t, "redis://"+server.Address()+"/3?prefix=flow:&ttl=24h"))
+	writeTwice(t, open(t, "redis://"+server.Address()+"/3?prefix=flow:&ttl=1d"))
 	client, err := redis.Dial("tcp", server.Address(), redis.DialPassword(sinktest.Password), redis.DialDatabase(3))
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
 var sinkFields = []field{
@@ -83,6 +84,10 @@ func (c *cli) explainSink(o *messages.Object) error {
 		why = "all that has ended since it was added has arrived"
 	}
 	fmt.Fprintf(c.out, "%s: %s\n", o.Status, why)
+	if s.Behind > 0 {
+		fmt.Fprintf(c.out, "Calls run on. Up to %d calls and %d GiB of each socket are kept for it, for %.0f hours; beyond that the socket's retention decides.\n",
+			sinkurl.HeldCalls, sinkurl.HeldBytes>>30, sinkurl.HeldFor.Hours())
+	}
 	var rows [][]string
 	for _, p := range s.Progress {
 		if p.Behind+p.Arrived+p.Missed == 0 {

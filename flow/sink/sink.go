@@ -6,13 +6,13 @@ import (
 	"encoding/binary"
 	"iter"
 	"sort"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow/codec"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
 // Keys, all below "S/". There are none of a socket that has no sink.
@@ -30,9 +30,9 @@ const (
 // line leave it, and will never arrive. Retention waits for a sink only within the other three.
 const (
 	MaxWaiting = 1_000_000 // calls of a socket
-	HeldCalls  = 100_000
-	HeldBytes  = 1 << 30
-	HeldFor    = 24 * time.Hour
+	HeldCalls  = sinkurl.HeldCalls
+	HeldBytes  = sinkurl.HeldBytes
+	HeldFor    = sinkurl.HeldFor
 )
 
 // Line is the ended calls of a socket that have not arrived in all of its sinks, numbered in the

@@ -6,6 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -117,7 +119,50 @@ func sinkServers(t *testing.T) (all []sinkServer) {
 	} else {
 		all = append(all, sinkServer{"redis", "redis://" + server.Address(), server.Kill, server.Start, func(t *testing.T) *sinkHas { return readRedis(t, server.Address()) }})
 	}
+	if testing.Short() { // SeaweedFS takes many seconds for each start
+		return all
+	}
+	if server, files, missing := sinktest.SeaweedFS(t); server == nil {
+		fmt.Println("SKIPPED: a sink to a real S3 server: there is no", missing)
+	} else {
+		all = append(all, sinkServer{"seaweedfs", "s3://KEY@" + server.Address() + "/results?tls=false", server.Kill, server.Start, func(t *testing.T) *sinkHas { return readSeaweedFS(t, files+"/results") }})
+	}
 	return all
+}
+
+// readSeaweedFS reads a bucket as files: https://github.com/seaweedfs/seaweedfs/wiki/Filer-Server-API.
+func readSeaweedFS(t *testing.T, bucket string) *sinkHas {
+	get := func(url string) []byte {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+		request.Header.Set("Accept", "application/json")
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		text, err := io.ReadAll(response.Body)
+		if err != nil || response.StatusCode != http.StatusOK {
+			t.Fatalf("%s: %s, %v", url, response.Status, err)
+		}
+		return text
+	}
+	list := func(url string) (urls []string) {
+		var folder struct{ Entries []struct{ FullPath string } }
+		if err := json.Unmarshal(get(url+"/?limit=100000"), &folder); err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range folder.Entries {
+			urls = append(urls, url+"/"+filepath.Base(e.FullPath))
+		}
+		return urls
+	}
+	a := &sinkHas{once: true}
+	for _, socket := range list(bucket) {
+		for _, object := range list(socket) {
+			a.addJSON(t, get(object))
+		}
+	}
+	return a
 }
 
 func readDirectory(t *testing.T, dir string) *sinkHas {
@@ -203,7 +248,7 @@ func readRedis(t *testing.T, address string) *sinkHas {
 // TestEachEndedCallArrivesInEachSink sends calls while nodes are killed, those that lead first, and the servers of
 // the sinks are killed and started again.
 func TestEachEndedCallArrivesInEachSink(t *testing.T) {
-	calls, kills := 10_000, 8
+	calls, kills := 10_000, 10
 	if testing.Short() {
 		calls, kills = 1000, 2
 	}

@@ -27,7 +27,7 @@ type Server struct {
 }
 
 // startLimit is how long a server may take until it listens.
-const startLimit = 30 * time.Second
+const startLimit = 2 * time.Minute
 
 // Start starts it, and waits until it serves.
 func (s *Server) Start() {
@@ -62,17 +62,20 @@ func (s *Server) Kill() {
 // Address is where it listens.
 func (s *Server) Address() string { return "127.0.0.1:" + strconv.Itoa(s.Port) }
 
-// newServer starts a server; ready is a program that succeeds when the server serves.
-func newServer(t testing.TB, command, ready func(s *Server) *exec.Cmd) *Server {
+func freePort(t testing.TB) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{Port: l.Addr().(*net.TCPAddr).Port, t: t}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	defer l.Close()
+	return l.Addr().(*net.TCPAddr).Port
+}
+
+// newServer starts a server; ready is a program that succeeds when the server serves.
+func newServer(t testing.TB, command, ready func(s *Server) *exec.Cmd) *Server {
+	t.Helper()
+	s := &Server{Port: freePort(t), t: t}
 	s.command = func() *exec.Cmd { return command(s) }
 	s.ready = func() bool { return ready(s).Run() == nil }
 	t.Cleanup(s.Kill)
@@ -143,6 +146,35 @@ func Postgres(t testing.TB) (s *Server, missing string) {
 	}, func(s *Server) *exec.Cmd {
 		return run("pg_isready", "-q", "-h", "127.0.0.1", "-p", strconv.Itoa(s.Port))
 	}), ""
+}
+
+// SeaweedFS is an S3 server that the key KEY may write to, and that makes buckets as they are used. files is the URL
+// under which it shows them; missing says what this machine lacks for one.
+func SeaweedFS(t testing.TB) (s *Server, files, missing string) {
+	t.Helper()
+	program, err := exec.LookPath("weed")
+	if err != nil {
+		return nil, "", "weed (SeaweedFS)"
+	}
+	dir := t.TempDir()
+	identities := filepath.Join(dir, "s3.json")
+	text := `{"identities": [{"name": "flow", "actions": ["Admin"], "credentials": [{"accessKey": "KEY", "secretKey": "` + Password + `"}]}]}`
+	if err := os.WriteFile(identities, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	filer := strconv.Itoa(freePort(t))
+	args := []string{"server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=30",
+		"-s3", "-s3.ip.bind=127.0.0.1", "-s3.config=" + identities, "-s3.port.iceberg=0", "-filer.port=" + filer}
+	for _, flag := range []string{"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port.grpc", "s3.port.grpc"} {
+		args = append(args, "-"+flag+"="+strconv.Itoa(freePort(t)))
+	}
+	return newServer(t, func(s *Server) *exec.Cmd {
+		c := exec.Command(program, append(args, "-s3.port="+strconv.Itoa(s.Port))...)
+		c.SysProcAttr, c.Dir = &syscall.SysProcAttr{Setpgid: true}, dir
+		return c
+	}, func(s *Server) *exec.Cmd {
+		return exec.Command("curl", "--silent", "http://"+s.Address())
+	}), "http://127.0.0.1:" + filer + "/buckets", ""
 }
 
 // Skipped says what a test lacks.
