@@ -19,7 +19,9 @@ import (
 // send none, and they may use any name that leads here. With a GET a browser sends none
 // either, so that the name alone decides.
 func guardBrowsers(names func() []string, next http.Handler) http.Handler {
-	protected := http.NewCrossOriginProtection().Handler(next)
+	protection := http.NewCrossOriginProtection()
+	protection.SetDenyHandler(http.HandlerFunc(refusePage))
+	protected := protection.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 		origin := r.Header.Get("Origin")
@@ -27,11 +29,16 @@ func guardBrowsers(names func() []string, next http.Handler) http.Handler {
 		case (reads || origin != "") && !ownHost(r.Host, names):
 			refuseHost(w, r)
 		case reads && origin != "" && !sameHost(origin, r.Host): // protected lets what only reads pass
-			http.Error(w, "web pages may use this node only from a page of its own", http.StatusForbidden)
+			refusePage(w, r)
 		default:
 			protected.ServeHTTP(w, r)
 		}
 	})
+}
+
+func refusePage(w http.ResponseWriter, _ *http.Request) {
+	http.Error(w, "cross-origin request: web pages may use this node only from a page of its own.\n"+
+		"To let the pages of a site call functions, start the node with --pages and the site, like --pages https://shop.example", http.StatusForbidden)
 }
 
 func refuseHost(w http.ResponseWriter, r *http.Request) {

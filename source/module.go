@@ -200,7 +200,7 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		Functions []struct {
 			Name, Doc, Source string
 			Parameters        []struct {
-				Name       string
+				Name, Type string
 				Kind       messages.ArgumentKind
 				HasDefault bool   `json:"has_default"`
 				Default    string `json:"default_text"`
@@ -213,7 +213,7 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 	for _, f := range found.Functions {
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source}
 		for _, a := range f.Parameters {
-			function.Parameters = append(function.Parameters, &messages.Parameter{Name: a.Name, Kind: a.Kind, HasDefault: a.HasDefault, DefaultText: a.Default})
+			function.Parameters = append(function.Parameters, &messages.Parameter{Name: a.Name, Kind: a.Kind, HasDefault: a.HasDefault, DefaultText: a.Default, Type: declaredType(a.Type, a.Default)})
 		}
 		functions = append(functions, function)
 	}

@@ -25,12 +25,17 @@ func (r *recorded) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// pass hands an answer on as it is: a refusal says what to do.
+// pass hands a refusal on, without the details that repeat its message in base64 for clients of Connect.
 func (r *recorded) pass(w http.ResponseWriter) {
 	for _, name := range []string{"Content-Type", "Retry-After", "Www-Authenticate"} {
 		if value := r.header.Get(name); value != "" {
 			w.Header().Set(name, value)
 		}
+	}
+	var refusal struct{ Code, Message string }
+	if json.Unmarshal(r.body, &refusal) == nil && refusal.Code != "" {
+		refuse(w, r.status, refusal.Code, refusal.Message)
+		return
 	}
 	w.WriteHeader(r.status)
 	_, _ = w.Write(r.body) // the client has gone

@@ -1,31 +1,82 @@
 package endpoints
 
-import "github.com/elasticcode/flow/messages"
+import (
+	"maps"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+)
 
 // object is one of JSON.
 type object = map[string]any
 
 // document describes an endpoint in the form of OpenAPI 3.1, https://spec.openapis.org/oas/v3.1.0.
 func (e *endpoint) document() object {
+	text := object{"type": "string"}
 	paths := object{}
 	for _, f := range e.functions {
 		paths[e.path+"/"+f.name] = object{"post": object{
 			"operationId": f.name, "description": f.doc,
 			"parameters": []any{
-				object{"name": "Idempotency-Key", "in": "header", "schema": object{"type": "string"}, "description": "sent again with the same key, the function runs once"},
+				object{"name": "Idempotency-Key", "in": "header", "schema": text, "description": "sent again with the same key, the function runs once"},
 				object{"name": "Prefer", "in": "header", "schema": object{"type": "string", "enum": []string{"respond-async"}}, "description": "answers at once, with the place of the result in Location"},
 			},
 			"requestBody": object{"content": object{"application/json": object{"schema": f.schema()}, "application/x-www-form-urlencoded": object{"schema": f.schema()}}},
-			"responses": object{
-				"200": object{"description": "what the function returns", "content": object{"application/json": object{},
-					eventStream: object{"schema": object{"type": "string", "description": "what the function prints, in events named print, then result with what it returns, or failed"}}}},
-				"202": object{"description": "accepted: the result will be at Location"},
-				"400": object{"description": "the arguments do not fit the function"},
-				"500": object{"description": "the function has failed"},
-			},
+			"responses": responses(object{
+				"202": object{"description": "accepted: the result will be at Location", "headers": object{"Location": object{"schema": text}}},
+				"400": problem("the arguments do not fit the function"),
+				"409": problem("the Idempotency-Key was used for another call"),
+				"413": problem("the body has more than 64 MiB"),
+			}),
+		}}
+		paths[e.path+"/"+f.name+"/{call}"] = object{"get": object{
+			"operationId": f.name + ".result", "description": "The result of a call that was sent with Prefer: respond-async.",
+			"parameters": []any{object{"name": "call", "in": "path", "required": true, "schema": text}},
+			"responses":  responses(object{"202": object{"description": "it has not ended yet"}, "404": problem("there is no such call")}),
 		}}
 	}
-	return object{"openapi": "3.1.0", "info": object{"title": e.processor.Name, "version": e.processor.GetProcessor().GetResolvedCommit()}, "paths": paths}
+	return object{
+		"openapi": "3.1.0", "info": object{"title": e.processor.Name, "version": e.processor.GetProcessor().GetResolvedCommit()}, "paths": paths,
+		"security": []object{{"token": []string{}}, {}}, // an open network needs none
+		"components": object{
+			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}},
+			"schemas": object{"Problem": object{"type": "object", "required": []string{"message"},
+				"properties": object{"message": text, "code": text, "argument": text, "call": text, "state": text, "error": text}}},
+		},
+	}
+}
+
+// responses adds those that every operation has.
+func responses(own object) object {
+	maps.Copy(own, object{
+		"200": object{"description": "what the function returns", "content": object{"application/json": object{},
+			eventStream: object{"schema": object{"type": "string", "description": "what the function prints, in events named print, then result with what it returns, or failed"}}}},
+		"500":     problem("the function has failed"),
+		"default": problem("the request was refused"),
+	})
+	return own
+}
+
+func problem(description string) object {
+	return object{"description": description, "content": object{"application/json": object{"schema": object{"$ref": "#/components/schemas/Problem"}}}}
+}
+
+// schema is that of a value of one of the types.
+func (t types) schema() object {
+	switch len(t) {
+	case 0:
+		return object{}
+	case 1:
+		if element, ok := strings.CutSuffix(t[0], "[]"); ok {
+			return object{"type": "array", "items": types{element}.schema()}
+		}
+		return object{"type": t[0]}
+	}
+	var each []object
+	for _, one := range t {
+		each = append(each, types{one}.schema())
+	}
+	return object{"anyOf": each}
 }
 
 // schema is that of an object with the arguments by name.
@@ -37,7 +88,7 @@ func (f function) schema() object {
 			more = true
 		case messages.ArgumentKind_VAR_POSITIONAL:
 		default:
-			property := object{}
+			property := typesOf(p).schema()
 			if a.GetHasDefault() {
 				property["description"] = "default " + a.GetDefaultText()
 			} else {

@@ -17,6 +17,9 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	if err := o.refuseLater(ctx, command); err != nil {
 		return nil, err
 	}
+	if err := o.refusePaths(ctx, command); err != nil {
+		return nil, err
+	}
 	guard.Sign(ctx, command)
 	reply, position, err := o.cluster.Propose(ctx, messages.Meta, command)
 	if err := rpc.Refusal(reply, err); err != nil {

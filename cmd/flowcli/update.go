@@ -76,6 +76,9 @@ func newUpdateObject(c *cli, t thing) *cobra.Command {
 		if slices.Contains(request.Fields, "socket.cron") || slices.Contains(request.Fields, "socket.interval") {
 			c.tellSilent(cmd.Context(), updated.Object)
 		}
+		if p := updated.Object.GetProcessor(); slices.Contains(request.Fields, "processor.hasapi") && !p.GetHasapi() && p.GetEndpoint() != "" {
+			c.notef("its functions are still served at %s; --endpoint '' ends that", p.GetEndpoint())
+		}
 		return c.changed(updated)
 	}
 	return cmd

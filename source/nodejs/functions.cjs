@@ -7,7 +7,7 @@
  * A node of the syntax tree, https://github.com/estree/estree, and what stands at the top of a module by its name.
  * @typedef {any} Node
  * @typedef {Map<string, {at: Node, value: Node}>} Definitions
- * @typedef {{name: string, kind: number, has_default: boolean, default_text: string}} Parameter
+ * @typedef {{name: string, kind: number, has_default: boolean, default_text: string, type: string}} Parameter
  */
 
 // @ts-ignore: the parser of Node.js's own prompt has no types
@@ -111,21 +111,51 @@ function maySpare(name, body) {
   return new RegExp(`(\\.\\.\\.|typeof\\s+|!)${n}(?![\\w$])|(?<![\\w$.])${n}\\s*(\\?\\?|\\?\\.|\\|\\||[!=]==?\\s*(undefined|null|void)\\b)`).test(body);
 }
 
-/** The parameters of a function. Those of a last one that is taken apart, {one, two = 2}, come by name. @param {Node} f @param {string} text */
-function parameters(f, text) {
+/** What TypeScript declares from a place on, where the stripped text has spaces: "?: number". @param {number} at @param {string} text */
+function annotationAt(at, text) {
+  const blanks = /\s*/y;
+  blanks.lastIndex = at;
+  blanks.test(text);
+  return original.slice(at, blanks.lastIndex).trim();
+}
+
+/** What a comment declares of a parameter, as TypeScript would: https://jsdoc.app/tags-param. @param {string} name @param {string} doc */
+function documented(name, doc, member = false) {
+  for (const [, type, bracket, path] of doc.matchAll(/@param\s+\{([^{}]*)\}\s+(\[?)([\w$.]+)/g))
+    if ((member ? path.replace(/^[^.]*\./, '') : path) === name) return `${bracket || type.endsWith('=') ? '?' : ''}:${type.replace(/=$/, '')}`;
+  return '';
+}
+
+/** What a flat type like {a: number; b?: string} declares of a member. @param {string} name @param {string} annotation */
+function memberOf(name, annotation) {
+  const members = /^:\s*\{([^{}()]*)\}$/.exec(annotation.replace(/\/\*[^]*?\*\/|\/\/.*/g, ''))?.[1] ?? '';
+  for (const [, found, declared] of members.replace(/\s*\|\s*/g, '|').matchAll(/([\w$]+)\s*(\??:[^;,\n]+)/g)) if (found === name) return declared;
+  return '';
+}
+
+/** The parameters of a function. Those of a last one that is taken apart, {one, two = 2}, come by name. @param {Node} f @param {string} text @param {string} doc */
+function parameters(f, text, doc) {
   /** @type {Parameter[]} */
   const all = [];
-  const add = (/** @type {string} */ name, /** @type {number} */ kind, /** @type {Node} */ preset = undefined) =>
-    all.push({ name, kind, has_default: preset !== undefined, default_text: preset ? text.slice(preset.start, preset.end).slice(0, 1000) : preset === null ? 'undefined' : '' });
+  const add = (/** @type {string} */ name, /** @type {number} */ kind, /** @type {Node} */ preset = undefined, declared = '', optional = false) => {
+    const absent = optional || declared.startsWith('?') ? 'undefined' : '';
+    const shown = preset ? text.slice(preset.start, preset.end).slice(0, 1000) : absent;
+    all.push({ name, kind, has_default: shown !== '', default_text: shown, type: declared.replace(/^\??\s*:?/, '') });
+  };
   const one = (/** @type {Node} */ p, /** @type {number} */ i) => {
     const preset = p.type === 'AssignmentPattern' ? p.right : undefined;
     const target = preset ? p.left : p;
+    const annotation = annotationAt(target.end, text);
     if (p.type === 'RestElement') add(nameOf(p.argument) || 'rest', VAR_POSITIONAL);
     else if (target.type === 'ObjectPattern' && i === f.params.length - 1 && target.properties.every((/** @type {Node} */ q) => q.type === 'Property' && !q.computed)) {
-      for (const q of target.properties) add(nameOf(q.key), KEYWORD_ONLY, q.value.type === 'AssignmentPattern' ? q.value.right : undefined);
+      for (const { key, value } of target.properties) {
+        const name = nameOf(key);
+        const optional = preset?.properties?.length === 0 || (value.type === 'Identifier' && maySpare(value.name, inner));
+        add(name, KEYWORD_ONLY, value.type === 'AssignmentPattern' ? value.right : undefined, memberOf(name, annotation) || documented(name, doc, true), optional);
+      }
     } else {
-      const optional = /^\s*\?/.test(original.slice(target.end)) || (target.type === 'Identifier' && maySpare(target.name, inner)); // name?: type
-      add(nameOf(target) || `argument${i + 1}`, POSITIONAL_OR_KEYWORD, preset ?? (optional ? null : undefined));
+      const name = nameOf(target) || `argument${i + 1}`;
+      add(name, POSITIONAL_OR_KEYWORD, preset, annotation || documented(name, doc), target.type === 'Identifier' && maySpare(name, inner));
     }
   };
   const inner = text.slice(f.body.start, f.body.end);
@@ -154,7 +184,9 @@ function functions() {
   const all = process.argv[2] === 'defined' ? [...defined].map(([name, { at, value }]) => [name, value, at]) : exported(body, defined);
   for (const [name, value, at] of all) {
     const f = functionOf(value, defined);
-    if (f && name && !name.startsWith('_')) found.set(name, { name, doc: docOf(at, comments, text), source: original.slice(at.start, at.end), parameters: parameters(f, text) });
+    if (!f || !name || name.startsWith('_')) continue;
+    const doc = docOf(at, comments, text);
+    found.set(name, { name, doc, source: original.slice(at.start, at.end), parameters: parameters(f, text, doc) });
   }
   return [...found.values()];
 }

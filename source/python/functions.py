@@ -62,6 +62,15 @@ def definitions(body, sure=True):
                     yield from definitions(inner.body if isinstance(inner, ast.ExceptHandler) or part == "cases" else [inner], False)
 
 
+def annotation(node):
+    """Gives the text of an annotation. ast.get_source_segment would split the whole module anew for each."""
+    if isinstance(node, ast.Constant):
+        return str(node.value)
+    if isinstance(node, ast.Name):
+        return node.id
+    return ast.unparse(node) if hasattr(ast, "unparse") else ""  # from Python 3.9 on
+
+
 def parameters(node, text):
     a = node.args
     out = []
@@ -70,7 +79,8 @@ def parameters(node, text):
         shown = ""
         if default is not None:
             shown = ast.get_source_segment(text, default) or "..."
-        out.append({"name": arg.arg, "kind": kind, "has_default": default is not None, "default_text": shown[:1000]})
+        declared = annotation(arg.annotation) if arg.annotation else ""
+        out.append({"name": arg.arg, "kind": kind, "has_default": default is not None, "default_text": shown[:1000], "type": declared})
 
     plain = a.posonlyargs + a.args
     defaults = [None] * (len(plain) - len(a.defaults)) + a.defaults
@@ -142,8 +152,10 @@ def functions(data):
             continue
         takes = asked(node, text, decorators)
         if not sure and node.name in found and found[node.name]["parameters"] != takes:
-            takes = [{"name": name, "kind": kind, "has_default": False, "default_text": ""}  # which one it is, only Python will see
-                     for name, kind in (("args", VAR_POSITIONAL), ("kwargs", VAR_KEYWORD))]
+            takes = [dict(p, type="") for p in takes]
+            if [dict(p, type="") for p in found[node.name]["parameters"]] != takes:
+                takes = [{"name": name, "kind": kind, "has_default": False, "default_text": ""}  # which one it is, only Python will see
+                         for name, kind in (("args", VAR_POSITIONAL), ("kwargs", VAR_KEYWORD))]
         first = min([node.lineno] + [d.lineno for d in node.decorator_list])
         found[node.name] = {  # one defined again takes the first one's place, as in Python
             "name": node.name,

@@ -1,0 +1,40 @@
+package endpoints
+
+import (
+	"path"
+	"strings"
+
+	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/model"
+)
+
+// CheckPaths refuses paths at which processors would not be reached, or would take another's requests. changed has
+// processors by id as they are about to be; nil: deleted. A path that stays as it is passes.
+func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
+	taken, before := map[string]string{}, map[string]string{}
+	for o := range each(view, messages.Kind_KIND_PROCESSOR, model.Filter{}) {
+		before[o.Id] = Path(o)
+		if now, changes := changed[o.Id]; !changes || Path(now) == Path(o) {
+			taken[Path(o)] = o.Name
+		}
+	}
+	for id, o := range changed {
+		at := Path(o)
+		refusal := func(kind messages.KindError, reason string) error {
+			return messages.Errorf(kind, "serve processor", o.Name, "%s", reason).WithHint("choose another with --endpoint, like /shop/orders")
+		}
+		switch {
+		case at == "" || at == before[id]:
+			continue
+		case at != path.Clean(at) || strings.ContainsAny(at, "?#"):
+			return refusal(messages.Invalid, o.GetProcessor().GetEndpoint()+" is not a plain path")
+		case strings.HasPrefix(at+"/", "/ui/") || strings.HasPrefix(at, "/flow.v1."):
+			return refusal(messages.Invalid, "the path "+at+" is the node's own")
+		case taken[at] != "":
+			return refusal(messages.Conflict, "processor "+taken[at]+" has the path "+at+" already")
+		}
+		taken[at] = o.Name
+	}
+	return nil
+}

@@ -1,0 +1,145 @@
+package endpoints
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// types are those that a parameter declares, as in Argument.type; none: it takes anything.
+type types []string
+
+func typesOf(parameter *messages.Object) types {
+	return strings.Fields(parameter.GetArgument().GetType())
+}
+
+// typeOf names the type of a valid JSON value.
+func typeOf(value []byte) string {
+	switch value[0] {
+	case '"':
+		return "string"
+	case '[':
+		return "array"
+	case '{':
+		return "object"
+	case 't', 'f':
+		return "boolean"
+	case 'n':
+		return "null"
+	}
+	// To JSON Schema 1.0 is an integer, too.
+	if whole, fraction, _ := bytes.Cut(value, []byte(".")); !bytes.ContainsAny(whole, "eE") && len(bytes.Trim(fraction, "0")) == 0 {
+		return "integer"
+	}
+	return "number"
+}
+
+// allow says whether a valid JSON value has one of the types.
+func (t types) allow(value []byte) bool {
+	is := typeOf(value)
+	return len(t) == 0 || slices.ContainsFunc(t, func(want string) bool {
+		if element, ok := strings.CutSuffix(want, "[]"); ok && is == "array" {
+			return types{element}.allowEach(value)
+		}
+		return want == is || want == "number" && is == "integer"
+	})
+}
+
+// allowEach looks at the elements of an array one by one: there may be millions.
+func (t types) allowEach(array []byte) bool {
+	d := json.NewDecoder(bytes.NewReader(array))
+	_, _ = d.Token() // the bracket
+	for element := (json.RawMessage{}); d.More(); {
+		if d.Decode(&element) != nil || !t.allow(element) {
+			return false
+		}
+	}
+	return true
+}
+
+// elements gives the types within the array that is among the types, if one is.
+func (t types) elements() (types, bool) {
+	for _, one := range t {
+		if element, ok := strings.CutSuffix(one, "[]"); ok {
+			return types{element}, true
+		}
+	}
+	return nil, slices.Contains(t, "array")
+}
+
+// typedNumber is a number as people type it into a form, such as 007, +3 or .5.
+var typedNumber = regexp.MustCompile(`^(?:\+|(-))?0*(\d*)(\.\d+)?$`)
+
+// switches are what forms send for a boolean; a checkbox without a value sends on.
+var switches = map[string]string{"on": "true", "true": "true", "yes": "true", "1": "true", "off": "false", "false": "false", "no": "false", "0": "false"}
+
+// read gives the text of a form's field as JSON of one of the types, and as a string where it is of none.
+func (t types) read(text string) []byte {
+	if word := strings.TrimSpace(text); word != "" && !slices.Contains(t, "string") {
+		meant := []string{word}
+		if len(t) > 0 {
+			meant = append(meant, switches[strings.ToLower(word)])
+			if strings.ContainsAny(word, "0123456789") {
+				meant = append(meant, typedNumber.ReplaceAllString(word, "$1$2$3"), typedNumber.ReplaceAllString(word, "${1}0$3"))
+			}
+		}
+		for _, one := range meant {
+			if value := []byte(one); json.Valid(value) && t.allow(value) {
+				return value
+			}
+		}
+	}
+	return quoted(text)
+}
+
+func quoted(text string) []byte {
+	value, _ := json.Marshal(text) // a text always has a JSON form
+	return value
+}
+
+// wrongType is an argument that its parameter does not take.
+type wrongType struct {
+	parameter *messages.Object
+	value     []byte
+}
+
+func (e *wrongType) Error() string {
+	shown := fmt.Sprintf("%.60s", e.value)
+	if len(shown) < len(e.value) {
+		shown += "…"
+	}
+	return fmt.Sprintf("%s must be of type %s; got %s", e.parameter.Name, strings.Join(typesOf(e.parameter), " or "), shown)
+}
+
+// check finds the first argument of a wrong type. Whether names and number fit is for the API to say.
+func (f function) check(arguments *messages.Arguments) *wrongType {
+	for i, p := range f.parameters[:min(len(f.parameters), len(arguments.Positional))] {
+		if kind := p.GetArgument().GetKind(); kind != messages.ArgumentKind_POSITIONAL_ONLY && kind != messages.ArgumentKind_POSITIONAL_OR_KEYWORD {
+			break
+		}
+		if int(p.GetArgument().GetPosition()) == i && !typesOf(p).allow(arguments.Positional[i]) { // plugs or output may stand before it
+			return &wrongType{p, arguments.Positional[i]}
+		}
+	}
+	for _, named := range arguments.Named {
+		if p := f.parameter(named.Name); !typesOf(p).allow(named.Value) {
+			return &wrongType{p, named.Value}
+		}
+	}
+	return nil
+}
+
+// parameter finds the one that an argument of this name fills; nil: there is none.
+func (f function) parameter(name string) *messages.Object {
+	for _, p := range f.parameters {
+		if kind := p.GetArgument().GetKind(); p.Name == name && (kind == messages.ArgumentKind_POSITIONAL_OR_KEYWORD || kind == messages.ArgumentKind_KEYWORD_ONLY) {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package source
+
+import (
+	"slices"
+	"strings"
+)
+
+// jsonTypes are JSON Schema's names for the types of Python, TypeScript and JSDoc.
+var jsonTypes = map[string]string{
+	"str": "string", "string": "string", "int": "integer", "bigint": "integer", "float": "number", "number": "number",
+	"bool": "boolean", "boolean": "boolean", "None": "null", "null": "null", "undefined": "null",
+	"list": "array", "List": "array", "Array": "array", "ReadonlyArray": "array",
+	"dict": "object", "Dict": "object", "Mapping": "object", "Record": "object",
+}
+
+// maxAnnotation bounds the bytes of an annotation that is read, and so how deeply it nests.
+const maxAnnotation = 500
+
+// declaredType gives an annotation in the form of Argument.type. One that is not wholly understood allows anything.
+func declaredType(annotation, preset string) string {
+	if len(annotation) > maxAnnotation {
+		return ""
+	}
+	types := unionOf(annotation, '|')
+	if types != nil && jsonTypes[preset] == "null" && !slices.Contains(types, "null") {
+		types = append(types, "null")
+	}
+	return strings.Join(types, " ")
+}
+
+// unionOf reads types that stand between separators outside of brackets; nil: one of them is unknown.
+func unionOf(text string, separator rune) (types []string) {
+	depth, begin := 0, 0
+	for at, c := range text + string(separator) {
+		switch {
+		case strings.ContainsRune("[<({", c):
+			depth++
+		case strings.ContainsRune("]>)}", c):
+			depth--
+		case c == separator && depth == 0:
+			some := typesOf(strings.TrimSpace(text[begin:at]))
+			if some == nil {
+				return nil
+			}
+			types, begin = append(types, some...), at+1
+		}
+	}
+	if depth != 0 {
+		return nil
+	}
+	return types
+}
+
+func typesOf(text string) []string {
+	name, inner := text, ""
+	if element, ok := strings.CutSuffix(text, "[]"); ok {
+		name, inner = "Array", element
+	} else if at := strings.IndexAny(text, "[<"); at > 0 && at < len(text)-1 {
+		name, inner = text[:at], text[at+1:len(text)-1]
+	}
+	switch name = strings.TrimPrefix(name, "typing."); {
+	case name == "Optional":
+		return unionOf(inner+"|None", '|')
+	case name == "Union":
+		return unionOf(inner, ',')
+	case jsonTypes[name] == "":
+		return nil
+	case jsonTypes[name] == "array":
+		if elements := unionOf(inner, '|'); len(elements) == 1 {
+			return []string{elements[0] + "[]"}
+		}
+	}
+	return []string{jsonTypes[name]}
+}

@@ -1,0 +1,45 @@
+package source
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func TestAnnotationsAsJSONTypes(t *testing.T) {
+	for annotation, want := range map[string]string{
+		"int": "integer", "typing.Optional[List[str]]": "string[] null", "Union[int, dict[str, int]]": "integer object", "list[int | str]": "array",
+		"Array<number> | null": "number[] null", "number[][]": "number[][]", "Order[]": "array",
+		"": "", "Order": "", "int | Order": "", "Optional[Any]": "", "'string'": "", "string | (() => number)": "", "list[": "",
+	} {
+		if got := declaredType(annotation, ""); got != want {
+			t.Errorf("%s is %q, want %q", annotation, got, want)
+		}
+	}
+}
+
+func TestParametersHaveTheirDeclaredTypes(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, map[string]string{
+		"py.py": "def f(a: 'float', b: str = None, *, c=1): pass\n",
+		"js.js": "/** @param {number} a\n * @param {string} [b] */\nexports.f = (a, b, {c} = {}) => 1",
+	})
+	for _, module := range []string{"py", "js"} {
+		t.Run(module, func(t *testing.T) {
+			if _, err := exec.LookPath("node"); err != nil && module == "js" {
+				t.Skip("SKIPPED: there is no Node.js")
+			}
+			_, functions, err := newSource(t).Inspect(t.Context(), r.processor(module))
+			if err != nil || signatures(functions) != "f(a,b?,=c?)" {
+				t.Fatalf("it has %s, %v", signatures(functions), err)
+			}
+			var types []string
+			for _, p := range functions[0].Parameters {
+				types = append(types, p.Type)
+			}
+			if got := strings.Join(types, ","); got != "number,string null," {
+				t.Errorf("the types are %s", got)
+			}
+		})
+	}
+}
