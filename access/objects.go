@@ -42,7 +42,7 @@ var kinds = map[messages.Kind]verbs{
 	messages.Kind_KIND_AGENT:      {list: []Right{"LS_AGENTS"}, get: []Right{"READ_AGENT"}},
 	messages.Kind_KIND_WORKER:     {list: []Right{"LS_WORKERS"}, get: []Right{"READ_AGENT"}},
 	messages.Kind_KIND_DEPLOYMENT: {list: []Right{"LS_WORKERS"}, get: []Right{"READ_AGENT"}},
-	messages.Kind_KIND_SCHEDULER:  {list: []Right{"LS_SCHEDULERS"}, get: []Right{"READ_SCHEDULER"}, update: []Right{"UPDATE_SCHEDULER"}},
+	messages.Kind_KIND_SCHEDULER:  {list: []Right{"LS_SCHEDULERS"}, get: []Right{"READ_SCHEDULER"}, add: []Right{"ADD_SCHEDULER"}, update: []Right{"UPDATE_SCHEDULER"}, delete: []Right{"DELETE_SCHEDULER"}},
 	messages.Kind_KIND_NETWORK:    {list: []Right{"READ_NODE"}, get: []Right{"READ_NODE"}, update: []Right{InitDB}},
 }
 

@@ -87,6 +87,12 @@ func (c *change) checker(op string, o *messages.Object) (check func(o *messages.
 	case messages.Kind_KIND_SINK:
 		fits = o.GetSink() != nil
 		check = func(o *messages.Object) *messages.Error { return c.checkSink(op, o) }
+	case messages.Kind_KIND_SCHEDULER:
+		if refusal := KnowsSchedulers(c, op, o.Name); refusal != nil {
+			return nil, refusal
+		}
+		fits = o.GetScheduler() != nil
+		check = func(o *messages.Object) *messages.Error { return c.checkNewScheduler(op, o) }
 	default:
 		return nil, messages.Errorf(messages.Invalid, op, o.Name, "%s", whyNotAdded(o.Kind))
 	}
@@ -106,8 +112,8 @@ func whyNotAdded(kind messages.Kind) string {
 		return "tasks and their arguments are read from the code of a processor; add a processor"
 	case messages.Kind_KIND_WORKER, messages.Kind_KIND_DEPLOYMENT:
 		return "deployments and workers follow from a processor's concurrency; add a processor, or update its concurrency"
-	case messages.Kind_KIND_NETWORK, messages.Kind_KIND_SCHEDULER:
-		return "a network and its scheduler are made when its first node is started"
+	case messages.Kind_KIND_NETWORK:
+		return "a network is made when its first node is started"
 	}
 	return "rights are given to users and roles: flowcli add privilege -u USER -n RIGHT"
 }

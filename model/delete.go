@@ -50,6 +50,10 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 		if refusal := c.deleteSecret(op, o, m.Force); refusal != nil {
 			return refusal
 		}
+	case messages.Kind_KIND_SCHEDULER:
+		if refusal := c.deleteScheduler(op, o, m.Force); refusal != nil {
+			return refusal
+		}
 	case messages.Kind_KIND_SINK:
 		c.deleteSink(o)
 	case messages.Kind_KIND_USER:

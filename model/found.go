@@ -7,9 +7,6 @@ import (
 	"github.com/elasticcode/flow/model/placement"
 )
 
-// schedulerName is the name of the one scheduler of a network.
-const schedulerName = "default"
-
 // found makes the network: its object, its scheduler, its first node, and the
 // groups, each with that node as its only replica. The same network again is
 // no error.
@@ -41,7 +38,7 @@ func (c *change) found(m *messages.Found) *messages.Error {
 	}
 	c.save(network)
 	c.save(&messages.Object{
-		Id: derive(m.NetworkId, schedulerName), Name: schedulerName, Kind: messages.Kind_KIND_SCHEDULER, Status: Ready, RequestedStatus: Ready, Enabled: true,
+		Id: derive(m.NetworkId, DefaultScheduler), Name: DefaultScheduler, Kind: messages.Kind_KIND_SCHEDULER, Status: Ready, RequestedStatus: Ready, Enabled: true,
 		Spec: &messages.Object_Scheduler{Scheduler: &messages.Scheduler{Strategy: placement.Balanced}},
 	})
 	for group := messages.Meta; group <= messages.GroupID(m.Partitions); group++ {

@@ -28,7 +28,7 @@ func Groups(view kv.View) []*messages.GroupPlacement {
 func Members(view kv.View) []placement.Member {
 	var members []placement.Member
 	for _, o := range all(view, messages.Kind_KIND_NODE) {
-		members = append(members, placement.Member{Node: o.Id, Up: o.Status == Up, DownSince: o.GetNode().DownSince, Drained: !o.Enabled})
+		members = append(members, placement.Member{Node: o.Id, Up: o.Status == Up, DownSince: o.GetNode().DownSince, Drained: !o.Enabled, Leaving: o.RequestedStatus == Down})
 	}
 	return members
 }

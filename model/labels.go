@@ -35,8 +35,8 @@ func needsOf(view kv.View, o *messages.Object) []string {
 	return o.GetProcessor().GetNeeds()
 }
 
-// WhyNoNode says why no node that is up has what a processor needs; empty: one has.
-func WhyNoNode(view kv.View, o *messages.Object) string {
+// whyNoLabels says why no node that is up has the labels that a processor needs; empty: one has.
+func whyNoLabels(view kv.View, o *messages.Object) string {
 	needs, pin := needsOf(view, o), o.GetProcessor().GetHostname()
 	if len(needs) == 0 {
 		return ""

@@ -8,7 +8,7 @@ import (
 )
 
 // testLevel is the highest feature level that machines of the tests support.
-const testLevel = 5
+const testLevel = messages.FeatureLevel
 
 func supporting(name string, boot uint64, level uint32) *messages.NodeUp {
 	info := nodeInfo(name, boot, 2)

@@ -53,14 +53,20 @@ func (c *change) nodeUp(info *messages.NodeInfo) *messages.Error {
 		info = proto.CloneOf(info)
 		info.Name = c.nameFor(info, known)
 	}
+	inherited := "" // the scheduler of the node whose place it takes
 	if other := named(c, messages.Kind_KIND_NODE, info.Name); other != nil && other.Id != info.Id {
 		if other.Status == Up {
 			return messages.Errorf(messages.Conflict, op, info.Name, "the name is taken by node %s, which is up", other.Id).
 				WithHint("start it with another --name; if that node is this machine before its disk was emptied, try again when it is found to be down")
 		}
 		c.forget(other)
+		inherited = other.GetNode().Scheduler
 	}
 	c.reply.Object = c.saveNode(info)
+	if node := c.reply.Object; known == nil && inherited != "" && inherited != node.GetNode().Scheduler {
+		node.GetNode().Scheduler = inherited
+		c.save(node)
+	}
 	c.place()
 	return nil
 }
@@ -96,12 +102,12 @@ func (c *change) saveNode(info *messages.NodeInfo) *messages.Object {
 	if FeatureLevel(c) >= messages.LevelApart {
 		isolation = info.Isolation
 	}
-	node.Name, node.Owner, node.Status, node.RequestedStatus, node.Message = info.Name, info.Owner, Up, Up, info.Trouble
+	node.Name, node.Owner, node.Status, node.RequestedStatus, node.Message = info.Name, info.Owner, Up, cmp.Or(node.RequestedStatus, Up), info.Trouble
 	node.Spec = &messages.Object_Node{Node: &messages.Node{
 		Hostname: info.Hostname, Cpus: info.Cpus, Memsize: info.Memsize, Freemem: info.Freemem, Memused: info.Memused,
 		Disksize: info.Disksize, Diskusage: info.Diskusage, Cpuload: info.Cpuload, Boot: info.Boot,
 		ApiAddress: info.ApiAddress, PeerAddress: info.PeerAddress, GossipAddress: info.GossipAddress,
-		Version: info.Version, FeatureLevel: info.FeatureLevel, LevelSince: since, Scheduler: scheduler(c).GetId(), Isolation: isolation,
+		Version: info.Version, FeatureLevel: info.FeatureLevel, LevelSince: since, Scheduler: cmp.Or(node.GetNode().GetScheduler(), scheduler(c).GetId()), Isolation: isolation,
 	}}
 	if FeatureLevel(c) >= messages.LevelLabels {
 		node.GetNode().Labels = info.Labels

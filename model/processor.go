@@ -38,6 +38,11 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	if refusal := c.checkSecrets(op, o); refusal != nil {
 		return refusal
 	}
+	if hasSchedulers(c) {
+		if refusal := c.checkPlacing(op, o, placingFields); refusal != nil {
+			return refusal
+		}
+	}
 	return c.checkPin(op, o)
 }
 

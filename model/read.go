@@ -61,9 +61,9 @@ func Candidates(view kv.View, node messages.NodeID) []*messages.Object {
 	if host == nil {
 		return nil
 	}
+	fit := newFitter(view)
 	found := slices.DeleteFunc(processorsByAge(view), func(o *messages.Object) bool {
-		pin := o.GetProcessor().Hostname
-		return wantedSlots(o) == 0 || pin != "" && pin != host.Name || !placement.HasAll(host.GetNode().Labels, needsOf(view, o))
+		return wantedSlots(o) == 0 || fit.want(o).Misfit(fit.host(host)) != placement.Fits
 	})
 	for i, o := range found {
 		found[i], _ = Serving(o)

@@ -13,9 +13,9 @@ import (
 // are those that model.proto says it of, and what all kinds have in common of some.
 func settable(kind messages.Kind) (fields []string) {
 	switch kind {
-	case messages.Kind_KIND_PROCESSOR:
+	case messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_NODE:
 		fields = []string{"enabled", "requested_status"}
-	case messages.Kind_KIND_NODE, messages.Kind_KIND_USER:
+	case messages.Kind_KIND_USER:
 		fields = []string{"enabled"}
 	}
 	spec := (&messages.Object{}).ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(kind.Word()))

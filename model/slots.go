@@ -12,10 +12,6 @@ func sortBy(found []*messages.Object, compare func(a, b *messages.Object) int) {
 	slices.SortFunc(found, compare)
 }
 
-func scheduler(view kv.View) *messages.Object {
-	return named(view, messages.Kind_KIND_SCHEDULER, schedulerName)
-}
-
 // wantedSlots is how many slots a processor asks for now. A paused one keeps
 // its slots: the calls that run there go on. One that has never run has none, and
 // one that cannot be built is of no use: they leave the CPUs to others.
@@ -45,19 +41,15 @@ func (c *change) place() {
 	}
 	processors := processorsByAge(c)
 	var hosts []placement.Host
-	paused := IsPaused(c)
+	paused, fit := IsPaused(c), newFitter(c)
 	for _, node := range all(c, messages.Kind_KIND_NODE) {
-		if node.Status == Up && node.Enabled && !paused {
-			hosts = append(hosts, placement.Host{Node: node.Id, CPUs: int(node.GetNode().Cpus), Apart: takesApart(node), Labels: node.GetNode().Labels})
+		if takesWork(node) && !paused {
+			hosts = append(hosts, fit.host(node))
 		}
 	}
 	var wants []placement.Want
 	for _, o := range processors {
-		want := placement.Want{Processor: o.Id, Slots: wantedSlots(o), Size: int(o.GetProcessor().CallCpus), Apart: isApart(c, o), Needs: needsOf(c, o)}
-		if pin := o.GetProcessor().Hostname; pin != "" {
-			want.Pinned, want.Pin = true, named(c, messages.Kind_KIND_NODE, pin).GetId()
-		}
-		wants = append(wants, want)
+		wants = append(wants, fit.want(o))
 	}
 	current := all(c, messages.Kind_KIND_DEPLOYMENT)
 	var shares []placement.Share

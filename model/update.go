@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/model/placement"
 )
 
 const (
@@ -35,6 +34,9 @@ func (c *change) update(m *messages.Update) *messages.Error {
 	}
 	if o.Kind == messages.Kind_KIND_PLUG {
 		c.followTarget(o, fresh, m)
+	}
+	if refusal := c.checkPlacing(op, fresh, m.Fields); refusal != nil {
+		return refusal
 	}
 	if refusal := c.checkUpdate(op, fresh, m); refusal != nil {
 		return refusal
@@ -141,11 +143,10 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 		return c.checkNetwork(op, o, m)
 	case messages.Kind_KIND_PLUG:
 		return c.checkPlug(op, o)
+	case messages.Kind_KIND_NODE:
+		return c.checkLeaving(op, o, m.Fields)
 	case messages.Kind_KIND_SCHEDULER:
-		if s := o.GetScheduler().Strategy; s != placement.Balanced && s != placement.Efficient {
-			return messages.Errorf(messages.Invalid, op, o.Name, "%q is not a strategy", s).
-				WithHint("strategies are %s and %s", placement.Balanced, placement.Efficient)
-		}
+		return checkStrategy(op, o.Name, o.GetScheduler().Strategy)
 	case messages.Kind_KIND_PROCESSOR:
 		if refusal := checkProcessor(op, o); refusal != nil {
 			return refusal

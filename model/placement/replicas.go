@@ -21,6 +21,7 @@ type Member struct {
 	Up        bool
 	DownSince int64 // microseconds since 1970, UTC, when it is not up
 	Drained   bool  // it gets no work, since it is to be stopped
+	Leaving   bool  // it is drained, and will not come back: others get replicas in its place
 }
 
 // Group is what is due of a group, and what its leader says that is.
@@ -47,7 +48,7 @@ type Server struct {
 //
 //   - a voter that is dead or drained gives its vote to a replica that has caught up,
 //   - two caught-up replicas become voters at once, so that voters stay odd,
-//   - the votes of forgotten nodes are given up, two at a time,
+//   - the votes of forgotten nodes are given up, two at a time, and so are those of two dead nodes of five,
 //   - replicas that nobody needs go, and live nodes get the ones that are missing.
 //
 // now is in microseconds since 1970, UTC.
@@ -166,6 +167,12 @@ func (p *plan) alive(node string) bool {
 	return ok && (m.Up || p.now-m.DownSince <= DeadAfter)
 }
 
+// stays says that a node is alive, and is not about to leave.
+func (p *plan) stays(node string) bool {
+	m, _ := p.member(node)
+	return p.alive(node) && !m.Leaving
+}
+
 func (p *plan) index(match func(r *messages.Replica) bool) int {
 	return slices.IndexFunc(p.replicas, match)
 }
@@ -221,7 +228,10 @@ func (p *plan) swap() bool {
 // relieve gives the vote of a drained node to the replica on one that stays: without it, a network of two could not do
 // without the one that has the votes. The drained node follows, so that it can come back.
 func (p *plan) relieve(stays int) bool {
-	leaves := p.index(func(r *messages.Replica) bool { return r.Voter && p.drained(r) })
+	leaves := p.index(func(r *messages.Replica) bool { return r.Voter && !p.stays(r.Node) })
+	if leaves < 0 {
+		leaves = p.index(func(r *messages.Replica) bool { return r.Voter && p.drained(r) })
+	}
 	if leaves < 0 || stays < 0 {
 		return false
 	}
@@ -249,14 +259,17 @@ func (p *plan) grow() bool {
 // no longer count against the others. A single one stays until it is replaced:
 // to keep voters odd, a node that lives would have to lose its vote with it,
 // and the group would survive no more losses than before.
+//
+// Dead nodes count as gone where three voters are left without them: those three
+// survive another loss, and five voters of which two are dead do not.
 func (p *plan) shrink() bool {
-	gone := func(r *messages.Replica) bool { return r.Voter && !p.known(r.Node) }
+	many := p.count(voter) >= MetaVoters
+	gone := func(r *messages.Replica) bool { return r.Voter && (!p.known(r.Node) || many && !p.alive(r.Node)) }
 	if p.count(gone) < 2 {
 		return false
 	}
 	for range 2 {
-		i := p.index(gone)
-		p.replicas = slices.Delete(p.replicas, i, i+1)
+		p.demote(p.index(gone))
 	}
 	return true
 }
@@ -264,7 +277,7 @@ func (p *plan) shrink() bool {
 // drop removes one follower that has no use: of a forgotten node, or of a
 // partition that has all its voters alive.
 func (p *plan) drop() bool {
-	full := p.count(func(r *messages.Replica) bool { return r.Voter && p.alive(r.Node) }) >= p.limit()
+	full := p.count(func(r *messages.Replica) bool { return r.Voter && p.stays(r.Node) }) >= p.limit()
 	i := p.index(func(r *messages.Replica) bool {
 		if r.Voter {
 			return false
@@ -282,7 +295,7 @@ func (p *plan) drop() bool {
 // all that were given before, as versions rise with each change: so a server
 // id is never used twice.
 func (p *plan) add() bool {
-	alive := p.count(func(r *messages.Replica) bool { return p.alive(r.Node) })
+	alive := p.count(func(r *messages.Replica) bool { return p.stays(r.Node) })
 	if !p.meta() && alive >= p.limit() {
 		return false
 	}
@@ -299,7 +312,7 @@ func (p *plan) add() bool {
 func (p *plan) spare() string {
 	var free []Member
 	for _, m := range p.members {
-		if m.Up && p.index(func(r *messages.Replica) bool { return r.Node == m.Node }) < 0 {
+		if m.Up && (p.meta() || !m.Leaving) && p.index(func(r *messages.Replica) bool { return r.Node == m.Node }) < 0 {
 			free = append(free, m)
 		}
 	}

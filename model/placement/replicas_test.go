@@ -271,6 +271,9 @@ func TestADrainedNodeGivesItsVotesToOneThatStays(t *testing.T) {
 	n.join("d")
 	n.run()
 	n.is("a b* c* d* | a* b* c* | a* b* c*")
+	n.member("a").Leaving = true
+	n.run()
+	n.is("a b* c* d* | b* c* d* | b* c* d*")
 }
 
 func TestSpareThatWasNotNeededGoesAgain(t *testing.T) {
@@ -316,6 +319,21 @@ func TestVotesOfTwoRemovedNodesAreGivenUp(t *testing.T) {
 	n.forget("e")
 	n.run()
 	n.is("a* b* c* | a* b* c* | a* b* c*")
+}
+
+func TestTwoDeadNodesOfFiveLoseTheirVotesUntilTheyReturn(t *testing.T) {
+	n := grown(t, "b", "c", "d", "e")
+	n.down("d")
+	n.down("e")
+	n.now += DeadAfter
+	n.run()
+	n.is("a* b* c* d* e* | a* b* c* | a* b* c*")
+	n.now++
+	n.run()
+	n.is("a* b* c* d e | a* b* c* | a* b* c*")
+	n.member("d").Up, n.member("e").Up = true, true
+	n.run()
+	n.is("a* b* c* d* e* | a* b* c* | a* b* c*")
 }
 
 func TestGroupOfUnknownConfigurationIsLeftAlone(t *testing.T) {

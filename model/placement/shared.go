@@ -21,6 +21,7 @@ func Shared(strategy string, hosts []Host, wants []Want, current []Share) []Shar
 		for b.has(w) > b.due[w] {
 			b.add(w, b.worst(w), -1)
 		}
+		b.prefer(w)
 	}
 	for left := true; left; {
 		left = false
@@ -40,6 +41,21 @@ func Shared(strategy string, hosts []Host, wants []Want, current []Share) []Shar
 		}
 	}
 	return b.shares()
+}
+
+// prefer gives the host that want w prefers as many of its slots as can run there.
+func (b *board) prefer(w int) {
+	for h, host := range b.hosts {
+		if host.Node != b.wants[w].Prefer {
+			continue
+		}
+		there := min(b.due[w], b.wants[w].Most(host))
+		b.add(w, h, -b.slots[w][h]) // so that the other hosts give up slots
+		for b.has(w) > b.due[w]-there {
+			b.add(w, b.worst(w), -1)
+		}
+		b.add(w, h, there)
+	}
 }
 
 // layer is the place of a host's nth slot: 0 if it has a CPU for itself, 1 if there are
@@ -70,12 +86,15 @@ func (b *board) leastCrowded(w int) int {
 // balance says of its moves holds.
 func (b *board) spread(w int) bool {
 	for from := range b.hosts {
+		if b.hosts[from].Node == b.wants[w].Prefer {
+			continue
+		}
 		for to := range b.hosts {
 			if b.slots[w][from] <= b.slots[w][to] || b.slots[w][to] >= b.wants[w].Most(b.hosts[to]) {
 				continue
 			}
 			was, then := b.layer(from, b.used[from]-1), b.layer(to, b.used[to])
-			if then < was || then == was && !b.efficient && b.uneven(w, from, to) {
+			if then < was || then == was && !b.efficient(w) && b.uneven(w, from, to) {
 				b.add(w, from, -1)
 				b.add(w, to, 1)
 				return true

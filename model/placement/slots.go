@@ -1,6 +1,9 @@
 package placement
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Strategies of placing slots.
 const (
@@ -14,7 +17,9 @@ type Host struct {
 	CPUs  int    // slots it offers
 	Apart bool   // it takes wants that are apart
 
-	Labels []string
+	Labels    []string
+	Scheduler string // id
+	Memory    int64  // bytes; 0: not known
 }
 
 // Want is what a processor asks for. Wants are given in the order in which the
@@ -27,18 +32,12 @@ type Want struct {
 	Size      int    // thousandths of a CPU that a slot takes, for Shared; 0: one CPU
 	Apart     bool   // for Shared: hosts that are not take none of it
 
-	Needs []string // labels that its hosts have, for Shared
-}
-
-// Most is how many slots of a want could run on a host at the same time.
-func (w Want) Most(h Host) int {
-	if w.Apart && !h.Apart || !HasAll(h.Labels, w.Needs) {
-		return 0
-	}
-	if w.Size == 0 {
-		return h.CPUs
-	}
-	return max(h.CPUs*1000/w.Size, min(h.CPUs, 1))
+	// For Shared:
+	Needs     []string // labels that its hosts have
+	Scheduler string   // id of the one that its hosts belong to
+	Memory    int64    // bytes that a slot may take; 0: not known
+	Strategy  string   // empty: that of all wants
+	Prefer    string   // id of the node that is filled first; empty: none
 }
 
 // HasAll says whether all labels are there that are needed.
@@ -73,13 +72,13 @@ func Slots(strategy string, hosts []Host, wants []Want, current []Share) []Share
 // board is the table that placing works on: slots[w][h] is what want w has on
 // host h, used[h] the sum over all wants.
 type board struct {
-	efficient bool
-	hosts     []Host
-	wants     []Want
-	slots     [][]int
-	used      []int
-	due       []int // slots that each want gets in all
-	pin       []int // host of a pinned want; anywhere, or nowhere
+	strategy string
+	hosts    []Host
+	wants    []Want
+	slots    [][]int
+	used     []int
+	due      []int // slots that each want gets in all
+	pin      []int // host of a pinned want; anywhere, or nowhere
 }
 
 const (
@@ -88,7 +87,7 @@ const (
 )
 
 func newBoard(strategy string, hosts []Host, wants []Want, current []Share) *board {
-	b := &board{efficient: strategy == Efficient, hosts: hosts, wants: wants,
+	b := &board{strategy: strategy, hosts: hosts, wants: wants,
 		slots: make([][]int, len(wants)), used: make([]int, len(hosts)),
 		due: make([]int, len(wants)), pin: make([]int, len(wants))}
 	host := make(map[string]int, len(hosts))
@@ -116,6 +115,8 @@ func newBoard(strategy string, hosts []Host, wants []Want, current []Share) *boa
 	}
 	return b
 }
+
+func (b *board) efficient(w int) bool { return cmp.Or(b.wants[w].Strategy, b.strategy) == Efficient }
 
 func (b *board) add(w, h, n int) {
 	b.slots[w][h] += n
@@ -199,7 +200,7 @@ func (b *board) worst(w int) int {
 }
 
 func (b *board) leavesFirst(w, h, than int) bool {
-	if b.efficient {
+	if b.efficient(w) {
 		return b.used[h] <= b.used[than]
 	}
 	if b.slots[w][h] != b.slots[w][than] {
@@ -262,7 +263,7 @@ func (b *board) best(w int) int {
 }
 
 func (b *board) better(w, h, than int) bool {
-	if b.efficient {
+	if b.efficient(w) {
 		return b.used[h] > b.used[than]
 	}
 	if b.slots[w][h] != b.slots[w][than] {

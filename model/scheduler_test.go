@@ -1,0 +1,109 @@
+package model
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func newScheduler(name string) *messages.Create {
+	return &messages.Create{Object: &messages.Object{Id: id("scheduler " + name), Name: name, Kind: messages.Kind_KIND_SCHEDULER,
+		Spec: &messages.Object_Scheduler{Scheduler: &messages.Scheduler{}}}}
+}
+
+func giveNode(name, scheduler string) *messages.Update {
+	return &messages.Update{Kind: messages.Kind_KIND_NODE, Name: name, Fields: []string{"node.scheduler"},
+		Object: &messages.Object{Spec: &messages.Object_Node{Node: &messages.Node{Scheduler: scheduler}}}}
+}
+
+// nodeWith has four CPUs.
+func nodeWith(name string, boot uint64, gib int64) *messages.NodeUp {
+	info := nodeInfo(name, boot, 4)
+	info.FeatureLevel, info.Memsize = messages.LevelSchedulers, gib<<30
+	return &messages.NodeUp{Node: info}
+}
+
+// twoNodes has a with 4 GiB, b with 16 GiB, and a processor p that wants four slots.
+func twoNodes(t *testing.T, level uint32) *world {
+	w := atLevel(t, level)
+	w.do(nodeWith("a", 2, 4))
+	w.do(nodeWith("b", 1, 16))
+	w.do(processor("p", 4, "f"))
+	return w
+}
+
+func (w *world) stands(deployed, cause, message string) {
+	w.t.Helper()
+	p := w.processor("p")
+	if w.deployed() != deployed || Cause(w.state, p) != cause || !strings.Contains(p.Message, message) {
+		w.t.Errorf("placed %q, cause %q, message %q; want %q, %q, %q", w.deployed(), Cause(w.state, p), p.Message, deployed, cause, message)
+	}
+}
+
+func TestProcessorsRunOnTheNodesOfTheirScheduler(t *testing.T) {
+	w := twoNodes(t, messages.LevelSchedulers)
+	w.refused(giveNode("b", "gpu"), messages.NotFound, "gpu")
+	w.do(newScheduler("gpu"))
+	w.set("p", &messages.Processor{Scheduler: "gpu"}, "processor.scheduler")
+	w.stands("", "scheduler", "scheduler gpu has no node")
+	w.do(giveNode("b", "gpu"))
+	w.stands("p@b=4", "", "")
+	if found := Candidates(w.state, "node-a"); len(found) != 0 {
+		t.Errorf("a node of another scheduler has spare slots for %v", found)
+	}
+	w.do(nodeWith("b", 2, 16))
+	w.stands("p@b=4", "", "")
+	w.do(&messages.NodeDown{Node: "node-b", Boot: 2})
+	w.stands("", "node_down", "down or drained: b")
+	emptied := nodeWith("b", 1, 16)
+	emptied.Node.Id = "node-b2"
+	w.do(emptied)
+	w.stands("p@b=4", "", "")
+
+	w.refused(&messages.Delete{Kind: messages.Kind_KIND_SCHEDULER, Name: DefaultScheduler}, messages.Invalid, "each network")
+	w.refused(&messages.Delete{Kind: messages.Kind_KIND_SCHEDULER, Name: "gpu"}, messages.Conflict, "processors need it: p")
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_SCHEDULER, Name: "gpu", Force: true})
+	w.stands("p@a=2 p@b=2", "", "")
+}
+
+func TestSlotsGoWhereTheirMemoryIs(t *testing.T) {
+	w := twoNodes(t, messages.LevelSchedulers)
+	w.set("p", &messages.Processor{Memory: 3 << 30}, "processor.memory")
+	w.stands("p@a=1 p@b=3", "", "")
+	w.set("p", &messages.Processor{Memory: 8 << 30}, "processor.memory")
+	w.stands("p@b=2", "", "")
+	w.set("p", &messages.Processor{Memory: 32 << 30}, "processor.memory")
+	w.stands("", "memory", "b, has 16384 MiB")
+}
+
+func TestThePreferredNodeIsFilledFirst(t *testing.T) {
+	w := twoNodes(t, messages.LevelSchedulers)
+	w.set("p", &messages.Processor{Prefer: "b", Concurrency: 5}, "processor.prefer", "processor.concurrency")
+	w.stands("p@a=1 p@b=4", "", "")
+	w.do(&messages.NodeDown{Node: "node-b", Boot: 1})
+	w.stands("p@a=4", "", "")
+	w.do(nodeWith("b", 2, 16))
+	w.stands("p@a=1 p@b=4", "", "")
+}
+
+func TestAProcessorHasAStrategyOfItsOwn(t *testing.T) {
+	w := twoNodes(t, messages.LevelSchedulers)
+	q := processor("q", 2, "f")
+	q.Object.GetProcessor().Strategy = "EFFICIENT"
+	w.do(q)
+	w.stands("p@a=2 p@b=2 q@a=2", "", "")
+	if packed := Packed(w.state, Candidates(w.state, "node-b")); len(packed) != 1 || !packed[q.Object.Id] {
+		t.Errorf("packed are %v, want q", packed)
+	}
+}
+
+func TestSchedulersAndMemoryWaitForTheirLevel(t *testing.T) {
+	w := twoNodes(t, messages.LevelSchedulers-1)
+	w.refused(newScheduler("gpu"), messages.Unavailable, "level")
+	w.refused(giveNode("b", DefaultScheduler), messages.Unavailable, "level")
+	w.set("p", &messages.Processor{Memory: 8 << 30}, "processor.memory")
+	w.stands("p@a=2 p@b=2", "", "")
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelSchedulers})
+	w.stands("p@b=2", "", "")
+}
