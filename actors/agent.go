@@ -33,7 +33,9 @@ type AgentConfig struct {
 	CPUs     int           // slots that the node offers
 	Name     func() string // the node's name
 	Hostname string
-	Grace    time.Duration // for the running calls when the node stops; 0: 5 s
+	Memory   int64                // bytes that the node offers; 0: not known
+	Fsync    func() time.Duration // how long a write to a log takes; nil: not known
+	Grace    time.Duration        // for the running calls when the node stops; 0: 5 s
 
 	Proposer     Proposer
 	Values       Values
@@ -74,6 +76,7 @@ func NewAgent(s *System, config AgentConfig) (*Agent, error) {
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, pool)},
 		config: config, gone: make(chan struct{}),
 	}
+	a.cpus.cpus.memory = config.Memory
 	pid, err := s.spawn(AgentName, func() actor.Actor { return &agent{Agent: a} }, actor.WithSupervisor(s.needed))
 	if err != nil {
 		return nil, fmt.Errorf("start agent: %w", err)
@@ -136,6 +139,9 @@ type agent struct {
 	drain    drain
 	nextBeat func()    // disarms it
 	retired  time.Time // when what is not in use was last looked through
+
+	beats  int
+	parked map[int]usage // by process, at the last look
 }
 
 // post is what the agent knows of a slot.

@@ -15,6 +15,7 @@ type Assignments struct {
 	Drained     bool               // the node gets no slots
 	Standby     []*messages.Object // processors whose environments are prepared beforehand
 	Lends       bool               // those get spare slots, for calls that find no CPU where their slots are
+	Packed      map[string]bool    // by id: processors that get spare slots only where they are placed
 }
 
 // Assignment is one deployment and its processor.
@@ -46,10 +47,13 @@ func (a *Assignments) spare(o *messages.Object, cpus, waiting int) int {
 	n := min(int(p.Concurrency), max(min(cpus, 1), cpus*wholeCPU/termsOf(p).size)+waiting)
 	for i := range a.Assignments {
 		if d := &a.Assignments[i]; d.Processor.Id == o.Id {
-			n -= d.slots()
+			return max(n-d.slots(), 0)
 		}
 	}
-	return max(n, 0)
+	if a.Packed[o.Id] {
+		return 0
+	}
+	return n
 }
 
 // whyFewer is why a slot is to stop, for the calls that it holds.

@@ -24,15 +24,30 @@ func boundsOf(p *messages.Processor) bounds {
 	return bounds{memory: p.Memory, cpu: time.Duration(p.Cputime) * time.Millisecond, calls: p.MaxCalls}
 }
 
+// allowed is the memory that a worker may have which had base before its first call. Calls always have a fifth
+// of the limit: a new worker would be no smaller, so it would be replaced after each call.
+func (b bounds) allowed(base int64) int64 { return max(b.memory, base+b.memory/5) }
+
+// tooTight says what to raise when a worker takes most of its limit before its first call; empty: it does not.
+func (j *job) tooTight(l *life) string {
+	if l == nil || j.bounds.memory == 0 || j.bounds.allowed(l.base) == j.bounds.memory {
+		return ""
+	}
+	return fmt.Sprintf("a worker takes %d MiB before its first call, and --memory allows %d: flowcli update processor %s --memory %dMiB",
+		l.base>>20, j.bounds.memory>>20, j.name, 2*(l.base>>20))
+}
+
 // life is what a worker has done and takes: its slot counts, and the agent tells those who ask.
 type life struct {
 	calls atomic.Int64 // that it has ended
+	base  int64        // bytes of memory before its first call
 	used  func() (memory int64, cpu time.Duration)
 }
 
 // gauge is what an owner knows of what its worker takes.
 type gauge struct {
 	bounds
+	base   int64             // bytes of memory before the first call
 	spent  time.Duration     // CPU time before the running call
 	worn   bool              // it had too much memory before the running call, which is not to blame
 	looks  bool              // somebody will look
@@ -48,7 +63,7 @@ func (o *owner) weigh(c actor.Context) (worn bool) {
 		return false
 	}
 	memory, cpu := o.worker.Used()
-	g.spent, g.worn = cpu, g.memory > 0 && memory > g.memory
+	g.spent, g.worn = cpu, g.memory > 0 && memory > g.allowed(g.base)
 	if len(o.fed) > 0 && !g.looks {
 		g.looks = true
 		o.system.tellAfter(lookPause, c.Self(), &look{o.generation})
@@ -66,7 +81,7 @@ func (o *owner) look(c actor.Context) {
 	memory, cpu := o.worker.Used()
 	cpu -= g.spent
 	switch {
-	case g.memory > 0 && memory > g.memory && !g.worn:
+	case g.memory > 0 && memory > g.allowed(g.base) && !g.worn:
 		g.excess = &messages.Failure{Type: "memory", Message: fmt.Sprintf("its worker took %d MiB of memory, and --memory of processor %s allows %d", memory>>20, o.processor, g.memory>>20)}
 	case g.cpu > 0 && cpu > g.cpu:
 		g.excess = &messages.Failure{Type: "cputime", Message: fmt.Sprintf("it took %v of CPU time, and --cputime of processor %s allows %v", cpu, o.processor, g.cpu)}

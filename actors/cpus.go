@@ -33,7 +33,7 @@ const (
 // starts where the others stand: start-time fair queueing (Goyal, Vin, Cheng 1996).
 //
 // Invariant: the sizes of the claims that are busy or idle add up to total at most, and
-// nobody is in line while there is room for the first.
+// nobody is in line while there is room for the first, in CPUs and in memory.
 type cpus struct {
 	total  int
 	free   int
@@ -42,6 +42,8 @@ type cpus struct {
 	line   []*claim
 	shares map[string]*share
 	waited time.Duration // in line, of all that have got a CPU
+	moves  uint64        // times that a slot got a CPU which it did not have
+	memory int64         // bytes of the node; 0: not known
 }
 
 // claim is what one slot has of the CPUs.
@@ -51,6 +53,8 @@ type claim struct {
 	size  int  // what it has, while it is busy or idle
 	kept  bool // it is never lent
 	state claimState
+
+	memory int64 // bytes that its worker may take; 0: no limit
 
 	given   time.Time // when it got its CPU
 	charged time.Time // up to when its time is on the clock
@@ -96,8 +100,9 @@ func newCPUs(n int) *cpus {
 type terms struct {
 	weight int
 	idle   time.Duration
-	size   int  // of the CPUs that a call takes
-	kept   bool // the CPU is the slot's alone
+	size   int   // of the CPUs that a call takes
+	kept   bool  // the CPU is the slot's alone
+	memory int64 // bytes that its worker may take; 0: no limit
 }
 
 // join makes a claim for a slot of a processor.
@@ -117,7 +122,10 @@ func (p *cpus) join(processor string, t terms) *claim {
 // change sets the terms. Another size counts from when the slot gets a CPU again.
 func (p *cpus) change(c *claim, t terms) {
 	c.share.weight, c.share.idle = t.weight, t.idle
-	c.wants, c.kept = min(max(t.size, 1), p.total), t.kept
+	c.wants, c.kept, c.memory = min(max(t.size, 1), p.total), t.kept && !plant.On(plant.KeptLent), t.memory
+	if plant.On(plant.WeightIgnored) {
+		c.share.weight = usualWeight
+	}
 }
 
 // quit ends a claim.
@@ -139,8 +147,11 @@ func (p *cpus) take(c *claim, now time.Time) (has bool, after decided) {
 	case claimWaiting:
 		return false, after
 	case claimIdle:
-		c.state, c.given, c.charged = claimBusy, now, now
-		return true, after
+		if c.memory == 0 || c.kept || c.worker && len(p.line) == 0 && !p.lacksMemory(c) {
+			c.state, c.given, c.charged = claimBusy, now, now
+			return true, after
+		}
+		p.free += c.size // it has a CPU, but may have to wait for memory
 	}
 	p.settle(now)
 	p.catchUp(c.share)
@@ -233,12 +244,16 @@ func (p *cpus) serve(now time.Time) (after decided) {
 	}
 	p.settle(now)
 	slices.SortFunc(p.line, sooner)
-	for len(p.line) > 0 && p.makeRoom(p.needs(p.line[0])) {
-		c := p.line[0]
-		p.line = p.line[1:]
+	for i := p.next(); i >= 0 && p.makeRoom(p.needs(p.line[i])); i = p.next() {
+		c := p.line[i]
+		p.line = slices.Delete(p.line, i, i+1)
+		p.moves++
 		p.waited += now.Sub(c.came)
 		p.give(c, now)
 		after.given = append(after.given, c)
+	}
+	if slices.ContainsFunc(after.given, func(c *claim) bool { return c.memory > 0 }) {
+		after.ended = p.evict()
 	}
 	return after
 }

@@ -103,10 +103,10 @@ func (n *nodeCPUs) isBusy(c *claim) bool {
 	return c.state == claimBusy
 }
 
-func (n *nodeCPUs) spare() bool {
+func (n *nodeCPUs) spare(c *claim) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cpus.spare()
+	return n.cpus.spare(c)
 }
 
 func (n *nodeCPUs) started(c *claim) {
@@ -138,6 +138,7 @@ type CPUs struct {
 	Busy    float64                         // CPUs that are taken
 	Waiting int                             // slots in line for one
 	Waited  time.Duration                   // in line, since the node started, of all that got one
+	Moves   uint64                          // times that a slot got a CPU which it did not have
 	Workers [len(messages.WorkerStates)]int // processes, by what they do
 }
 
@@ -146,7 +147,7 @@ func (a *Agent) CPUs() CPUs {
 	n := a.cpus
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	now := CPUs{Waiting: len(n.cpus.line), Waited: n.cpus.waited}
+	now := CPUs{Waiting: len(n.cpus.line), Waited: n.cpus.waited, Moves: n.cpus.moves}
 	for _, c := range n.cpus.claims {
 		if c.state == claimBusy {
 			now.Busy += float64(c.size) / wholeCPU

@@ -83,6 +83,8 @@ func (w testWriter) Write(b []byte) (int, error) {
 
 // fakeWorkers starts goroutines in the place of processes.
 type fakeWorkers struct {
+	base atomic.Int64 // memory that each has from its start
+
 	mu      sync.Mutex
 	alive   int
 	started int
@@ -115,7 +117,7 @@ type fakeWorker struct {
 const starved = "signal: killed by the system"
 
 func (w *fakeWorker) Used() (int64, time.Duration) {
-	return w.memory.Load(), time.Duration(w.cpu.Load())
+	return w.workers.base.Load() + w.memory.Load(), time.Duration(w.cpu.Load())
 }
 
 func (f *fakeWorkers) Start(_ context.Context, env messages.Environment, events func(...Event)) (Worker, error) {

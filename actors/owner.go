@@ -266,7 +266,8 @@ func (o *owner) events(c actor.Context, some []Event) {
 	for _, e := range some {
 		switch e := e.(type) {
 		case Ready:
-			c.Send(o.slot, &ready{o.generation, o.worker.PID(), o.worker.Dir(), &life{used: o.worker.Used}})
+			o.base, _ = o.worker.Used()
+			c.Send(o.slot, &ready{o.generation, o.worker.PID(), o.worker.Dir(), &life{base: o.base, used: o.worker.Used}})
 		case Begun:
 			if len(o.fed) > 0 && o.fed[0].attempt() == (attempt{e.Call, e.Attempt}) {
 				o.fed[0].read()

@@ -12,7 +12,9 @@ const usualIdle = 10 * time.Minute
 // It costs memory, so only so many stay.
 
 // spare says whether a worker may start that has nothing to do yet.
-func (p *cpus) spare() bool { return len(p.parked()) < p.mostParked() }
+func (p *cpus) spare(c *claim) bool {
+	return len(p.parked()) < p.mostParked() && (c.memory == 0 || p.memory == 0 || p.reserved()+c.memory <= p.memory)
+}
 
 func (p *cpus) mostParked() int { return max(1, parkedPerCPU*p.total/wholeCPU) }
 

@@ -99,19 +99,24 @@ func (a *agent) note(c actor.Context, m *slotStatus) {
 // describe says how the deployments of this node are, and which workers it has.
 func (a *agent) describe(now *Assignments) *messages.Report {
 	m := &messages.Report{Node: string(a.system.node), Boot: a.config.Boot}
+	served := map[string]*Assignment{} // by the deployment that slots are named for
 	for i := range now.Assignments {
 		d := &now.Assignments[i]
 		if !a.mine(d) {
 			continue
 		}
 		m.Deployments = append(m.Deployments, a.describeDeployment(d))
-		for key, p := range a.slots {
-			if key.deployment == d.Deployment.Id && p.status.ready && p.status.pid != 0 {
-				m.Workers = append(m.Workers, a.describeWorker(d, p))
-			}
+		served[d.Deployment.Id] = d
+	}
+	for _, o := range now.Standby {
+		served[spares(o.Id)] = &Assignment{Processor: o}
+	}
+	for key, p := range a.slots {
+		if d := served[key.deployment]; d != nil && p.status.ready && p.status.pid != 0 {
+			m.Workers = append(m.Workers, a.describeWorker(d, p))
 		}
 	}
-	slices.SortFunc(m.Workers, func(x, y *messages.Object) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortFunc(m.Workers, func(x, y *messages.Object) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Id, y.Id)) })
 	return m
 }
 
@@ -120,7 +125,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 	r := &messages.DeploymentReport{
 		Processor: d.Processor.Id, Commit: p.ResolvedCommit, Epoch: d.Deployment.GetDeployment().GetEpoch(),
 	}
-	alive, failure, wanted := 0, "", environmentOf(d.Processor)
+	alive, failure, tight, wanted := 0, "", "", environmentOf(d.Processor)
 	for key, p := range a.slots {
 		if key.deployment != d.Deployment.Id {
 			continue
@@ -131,6 +136,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		}
 		if p.status.ready && !p.stopping {
 			r.Running++
+			tight = max(tight, p.job.tooTight(p.status.life)) // the same text in whatever order slots come
 		}
 		if p.status.failures >= failedStarts {
 			failure = p.status.message
@@ -149,6 +155,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		if e != nil {
 			r.Message = strings.Join(e.environment.Notes, "\n")
 		}
+		r.Message = strings.TrimSpace(r.Message + "\n" + tight)
 	case e != nil && !e.ready:
 		r.Status, r.Message = "building", "building environment"
 		if line := e.progress.Load(); line != nil {
@@ -188,7 +195,7 @@ func (a *agent) describeWorker(d *Assignment, p *post) *messages.Object {
 		Name: name, Kind: messages.Kind_KIND_WORKER, Owner: d.Processor.Owner,
 		Status: "running", RequestedStatus: "running", Enabled: true,
 		Spec: &messages.Object_Worker{Worker: &messages.Worker{
-			Node: string(a.system.node), Processor: d.Processor.Id, Deployment: d.Deployment.Id, Hostname: a.config.Hostname,
+			Node: string(a.system.node), Processor: d.Processor.Id, Deployment: d.Deployment.GetId(), Hostname: a.config.Hostname,
 			Process: int32(p.status.pid), Workerdir: p.status.dir, Commit: p.status.job.commit, Slot: int32(p.status.key.number),
 		}},
 	}

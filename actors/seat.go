@@ -85,7 +85,7 @@ type job struct {
 
 // termsOf is what a processor's slots may expect of the CPUs.
 func termsOf(p *messages.Processor) terms {
-	t := terms{weight: usualWeight, size: wholeCPU, idle: usualIdle}
+	t := terms{weight: usualWeight, size: wholeCPU, idle: usualIdle, memory: p.Memory}
 	if p.Weight != nil {
 		t.weight = int(*p.Weight)
 	}
@@ -122,16 +122,21 @@ const maxTogether = 250
 // many as make up a CPU, which is what an event loop can use. What a single call takes of memory and CPU
 // time nobody could tell there, so those that are bounded have a process each.
 func (j *job) sharing() *messages.Sharing {
-	if j.terms.size >= wholeCPU || j.bounds.memory > 0 || j.bounds.cpu > 0 {
+	if j.alone() {
 		return nil
 	}
 	return &messages.Sharing{Code: fmt.Sprint(j.key), Calls: min(wholeCPU/j.terms.size, maxTogether), MaxCalls: j.bounds.calls}
 }
 
+// alone says whether each slot has a process of its own.
+func (j *job) alone() bool {
+	return j.terms.size >= wholeCPU || j.bounds.memory > 0 || j.bounds.cpu > 0
+}
+
 // same says whether a worker of one job can do the other.
 func (j *job) same(other *job) bool {
 	return j.processor == other.processor && j.commit == other.commit && j.key == other.key && j.echo == other.echo && j.group == other.group &&
-		j.environment.Interpreter == other.environment.Interpreter
+		j.environment.Interpreter == other.environment.Interpreter && j.alone() == other.alone()
 }
 
 // open begins a session: what was held in another is forgotten.

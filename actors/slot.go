@@ -254,7 +254,7 @@ func (s *slot) swap(c actor.Context) {
 func (s *slot) hire(c actor.Context) {
 	s.keep(c)
 	first := s.key.number == 0 && !s.job.proven && !s.proven || s.keeps()
-	if rests := s.resting || s.job.spare || !s.cpus.spare(); s.job.echo || rests && !first && !s.onCPU {
+	if rests := s.resting || s.job.spare || !s.cpus.spare(s.claim); s.job.echo || rests && !first && !s.onCPU {
 		s.resting = false
 		s.report(c, &slotStatus{ready: true})
 		s.grant(c)

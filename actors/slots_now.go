@@ -35,6 +35,9 @@ func (s *System) Slots(ctx context.Context, node messages.NodeID, grace time.Dur
 // answerSlots says what the slots of this node do that have a worker or a call.
 func (a *agent) answerSlots(c actor.Context) {
 	m := &messages.NodeSlots{Node: a.config.Name(), Cpus: int32(a.config.CPUs), Until: a.drain.end()}
+	if a.config.Fsync != nil {
+		m.Fsync = a.config.Fsync().Microseconds()
+	}
 	states := a.cpus.look()
 	for key, p := range a.slots {
 		s, ok := states[p.pid.Id]
@@ -68,6 +71,7 @@ func (n *nodeCPUs) look() map[string]*messages.SlotInfo {
 			s.State = "lending"
 		case c.state == claimWaiting:
 			s.State, s.Since, s.Place = "waiting", c.came.UnixMicro(), int32(n.cpus.place(c))
+			s.LacksMemory = n.cpus.lacksMemory(c)
 			if !c.call.IsZero() {
 				s.Call = c.call.String()
 			}

@@ -37,8 +37,10 @@ type AlignConfig struct {
 		Hosted(ctx context.Context, node messages.NodeID, group messages.GroupID) (*messages.HostedResponse, error)
 	}
 	// Unfit says why this node must not lead any group; "": it may.
-	Unfit  func() string
-	Logger *slog.Logger
+	Unfit func() string
+	// Relieve is called for a group that needs no change now, and hands it over if another node had better lead it.
+	Relieve func(context.Context, messages.GroupID) error
+	Logger  *slog.Logger
 }
 
 // Align runs on every node, and brings the servers of each group that the node
@@ -58,6 +60,9 @@ func NewAlign(c AlignConfig) *Align {
 	}
 	if c.Unfit == nil {
 		c.Unfit = func() string { return "" }
+	}
+	if c.Relieve == nil {
+		c.Relieve = func(context.Context, messages.GroupID) error { return nil }
 	}
 	return &Align{loop: newLoop(), config: c, failed: map[messages.GroupID]string{}}
 }
@@ -117,7 +122,7 @@ func (a *Align) align(ctx context.Context, p *messages.GroupPlacement, g Configu
 		}
 		s, waiting := nextStep(p.GetReplicas(), a.servers(ctx, p, g), a.config.Self, absent)
 		if s.action == rest {
-			return !waiting
+			return a.config.Relieve(ctx, messages.GroupID(p.GetGroup())) == nil && !waiting
 		}
 		if !current {
 			if p, current = find(p.GetGroup(), latest); !current {

@@ -36,6 +36,7 @@ type Config struct {
 	Partitions      int
 	Expect          int           // with Join: found a network only when this many are there; 0: never
 	CPUs            int           // slots it offers; 0: as many as the machine has
+	Memory          int64         // bytes it offers to workers; 0: what the machine or its container has
 	Name            string        // default: the host's name, numbered when several run there
 	Key             string        // gossip encryption: 16, 24 or 32 bytes in base64
 	LogStore        string        // bolt or wal

@@ -25,10 +25,26 @@ func (n *Node) gauge(info *messages.NodeInfo) {
 	if info.Memsize > 0 {
 		info.Memused = float64(100 * (info.Memsize - info.Freemem) / info.Memsize)
 	}
+	info.Memsize = n.offeredMemory()
+	info.Freemem = min(info.Freemem, info.Memsize)
 	if b, err := os.ReadFile("/proc/loadavg"); err == nil {
 		first, _, _ := strings.Cut(string(b), " ")
 		info.Cpuload, _ = strconv.ParseFloat(first, 64)
 	}
+}
+
+// offeredMemory is the bytes that workers are placed by; 0: not known.
+func (n *Node) offeredMemory() int64 {
+	if n.config.Memory > 0 {
+		return n.config.Memory
+	}
+	total, _ := memory()
+	// A container sees its own cgroup as the root (cgroup_namespaces(7)); without a limit the file says "max".
+	text, _ := os.ReadFile("/sys/fs/cgroup/memory.max")
+	if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
+		return min(total, limit)
+	}
+	return total
 }
 
 // memory gives the machine's bytes in all and those that are free; 0 where the

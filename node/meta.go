@@ -139,6 +139,7 @@ func (n *Node) assign() {
 // included; environments stay.
 func assignments(view kv.View, applied uint64, node messages.NodeID) actors.Assignments {
 	a := actors.Assignments{Version: applied, Standby: model.Candidates(view, node), Lends: model.Lends(view) && !model.IsPaused(view)}
+	a.Packed = model.Packed(view, a.Standby)
 	if self, ok := model.Get(view, messages.Kind_KIND_NODE, string(node)); ok {
 		a.Drained = !self.Enabled
 	}

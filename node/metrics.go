@@ -81,7 +81,7 @@ type nodeFigures struct {
 	build, ready, losses, members         figure
 	backup, paused                        figure
 	slots, assigned, workers, crashes     figure
-	busy, waiting, waited, byState        figure
+	busy, waiting, waited, moves, byState figure
 	diskFree, diskSize, diskReserve, data figure
 	leads, term, last, applied, contact   figure
 	accepted, calls, dead                 figure
@@ -108,6 +108,7 @@ func newNodeFigures(n *Node) *nodeFigures {
 		busy:    gaugeOf("flow_cpus_busy", "CPUs of the node that calls take."),
 		waiting: gaugeOf("flow_cpu_waiting", "Slots of the node that have a call and wait for a CPU."),
 		byState: gaugeOf("flow_workers_by_state", "Worker processes of the node by what they do, as flowcli ls slots tells it.", "state"),
+		moves:   counterOf("flow_cpu_moves_total", "Times that a slot of the node got a CPU which it did not have."),
 		waited:  counterOf("flow_cpu_wait_seconds_total", "Time that slots of the node have waited for a CPU until they got one."),
 
 		diskFree:    gaugeOf("flow_disk_free_bytes", "Bytes that are free on the disk of the data directory."),
@@ -136,7 +137,7 @@ func newNodeFigures(n *Node) *nodeFigures {
 
 func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
 	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.paused, f.slots, f.assigned, f.workers, f.crashes,
-		f.busy, f.waiting, f.waited, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.dead, f.ended, f.attempts, f.repeat,
+		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.dead, f.ended, f.attempts, f.repeat,
 		f.sinkBehind, f.sinkFailing, f.sinkMissed} {
 		to <- one.desc
 	}
@@ -185,6 +186,7 @@ func (f *nodeFigures) ofNode(to scrape) {
 	cpus := n.agent.CPUs()
 	to.put(f.busy, cpus.Busy)
 	to.put(f.waiting, float64(cpus.Waiting))
+	to.put(f.moves, float64(cpus.Moves))
 	to.put(f.waited, cpus.Waited.Seconds())
 	for i, state := range messages.WorkerStates {
 		to.put(f.byState, float64(cpus.Workers[i]), state)

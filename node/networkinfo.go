@@ -88,6 +88,9 @@ func (n *Node) groupInfo(ctx context.Context, g group, name func(messages.NodeID
 		}
 	}
 	for _, s := range g.servers {
+		if !s.CaughtUp {
+			info.Lagging = append(info.Lagging, name(s.Node))
+		}
 		if s.Voter {
 			info.Voters = append(info.Voters, name(s.Node))
 		} else {

@@ -47,6 +47,9 @@ const (
 	CPUTwice       Bug = "cpu-twice"       // a CPU is passed on before its call has ended
 	HolderMissed   Bug = "holder-missed"   // a slot that takes no more calls does not count as one that holds some
 	CreditShut     Bug = "credit-shut"     // a slot that handed its calls back for lack of a CPU never takes calls again
+	LimitNotKept   Bug = "limit-not-kept"  // the stored state, and so a snapshot, lacks how many calls a processor may run at a time
+	KeptLent       Bug = "kept-lent"       // a CPU that a slot keeps is lent
+	WeightIgnored  Bug = "weight-ignored"  // all processors get the same share of the CPUs
 	OldReport      Bug = "old-report"      // what an earlier boot of a node said counts
 	ExpiredStarts  Bug = "expired-starts"  // a call whose time is over is started all the same
 	RateForgotten  Bug = "rate-forgotten"  // how far a rate limit is used up is forgotten

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -29,6 +30,7 @@ type guard struct {
 	cache  *groupCache
 	mark   *highWater
 	sizes  *sizes
+	took   appendTime
 	fail   func(error)            // called once, must not block
 	write  func(logs []*raft.Log) // told what is written to the log now, and nil behind it; nil: nobody cares
 	news   func()                 // told that the log has grown; nil: nobody cares
@@ -205,9 +207,11 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 		defer g.writing.Store(nil)
 		g.tell()
 	}
+	began := time.Now()
 	if err := g.do("append to log", func() error { return g.log.StoreLogs(sealed) }); err != nil {
 		return err
 	}
+	g.took.add(time.Since(began))
 	g.cache.add(logs)
 	g.sizes.add(logs)
 	g.mark.appended(logs[len(logs)-1].Index)

@@ -119,13 +119,18 @@ func (g *Group) CaughtUp(node messages.NodeID, incarnation uint64) bool {
 // TransferLeadership passes leadership to the voter that was heard most
 // recently to have the most of the log.
 func (g *Group) TransferLeadership(ctx context.Context) error {
+	return g.TransferLeadershipAmong(ctx, g.Members())
+}
+
+// TransferLeadershipAmong is TransferLeadership to one of some members.
+func (g *Group) TransferLeadershipAmong(ctx context.Context, heirs []Member) error {
 	const op = "transfer leadership"
 	if !g.IsLeader() {
 		return g.errNotLeader(op)
 	}
 	var to Member
 	var best peer
-	for _, m := range g.Members() {
+	for _, m := range heirs {
 		p, ok := g.peers.get(serverID(m.Node, m.Incarnation))
 		if ok && m.Voter && p.term == g.Term() && time.Since(p.when) < g.store.config.Heartbeat && p.last >= best.last {
 			to, best = m, p

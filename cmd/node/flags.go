@@ -73,6 +73,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.IntVar(&c.Expect, "expect", 0, "with --join: found a network once `N` nodes are there and none has one")
 	f.IntVar(&c.Partitions, "partitions", 0, "how many partitions the network has, if this node founds it, 1 to 64; they stay as many (default 2)")
 	f.IntVar(&c.CPUs, "cpus", 0, "slots to offer (default: as many as the machine has CPUs)")
+	f.Var((*size)(&c.Memory), "memory", "memory to offer to processors that have --memory, like 16GiB (default: what the machine or its container has)")
 	f.StringVar(&c.Name, "name", "", "`name` of the node (default: what it was called before; a new one: the host's, numbered)")
 	f.StringVar(&c.Key, "key", "", "gossip encryption `key`: 16, 24 or 32 bytes in base64")
 	f.StringVar(&c.LogStore, "log-store", "wal", "log store of the partitions: bolt or wal")

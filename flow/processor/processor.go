@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/rate"
+	"github.com/elasticcode/flow/plant"
 )
 
 // Keys:
@@ -84,7 +85,9 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
 	}
-	p.Credits.Limit(int(p.Config.GetConcurrency()))
+	if !plant.On(plant.LimitNotKept) {
+		p.Credits.Limit(int(p.Config.GetConcurrency()))
+	}
 	return p
 }
 
