@@ -38,6 +38,9 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 		})
 		if text := lacksCPU(now, processor.Id, id, why.State == "running"); text != "" {
 			why.Cause, why.Text = causeNoCPU, text
+			if slices.ContainsFunc(now.Slots, func(s *messages.SlotInfo) bool { return s.ProcessorId == processor.Id && s.LacksMemory }) {
+				why.Text = fmt.Sprintf("other workers on node %s have the memory that its processor's --memory asks for; it runs when their calls end", now.Node)
+			}
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -79,7 +80,11 @@ func (p *plan) warnOf(c *Change, after kv.View) {
 	}
 	o, there := model.Get(after, c.Kind, c.Name)
 	if short := o.GetProcessor().GetShortfall(); there && short > 0 && c.Action != Remove {
-		p.warn("processor %s gets %d of %d slots: the network has no more CPUs", c.Name, o.GetProcessor().Concurrency-short, o.GetProcessor().Concurrency)
+		why := "the network has no more CPUs"
+		if o.GetProcessor().Memory > 0 {
+			why += " with memory for it"
+		}
+		p.warn("processor %s gets %d of %d slots: %s", c.Name, o.GetProcessor().Concurrency-short, o.GetProcessor().Concurrency, cmp.Or(model.WhyNoNode(after, o), why))
 	}
 }
 

@@ -111,7 +111,7 @@ func (d *Document) withoutImplied() *Document {
 
 // untouched says of what a network has by itself that nobody has changed it.
 func (o *Object) untouched() bool {
-	if removable(o.Kind) {
+	if removable(o.Kind) && (o.Kind != messages.Kind_KIND_SCHEDULER || o.Name != model.DefaultScheduler) {
 		return false
 	}
 	for _, w := range sectionOf(o.Kind).words {

@@ -28,6 +28,7 @@ type memory struct {
 	between   func()                 // is called before each change, once
 	functions []*messages.Function   // of every module
 	proposed  *messages.ApplyChanges // last
+	blind     bool                   // whoever asks may not read users
 }
 
 func newMemory(t *testing.T) *memory {
@@ -56,6 +57,8 @@ func (m *memory) must(command proto.Message) {
 func (m *memory) Latest(_ context.Context, read func(kv.View, uint64) error) error {
 	return read(m.state.Clone(), m.index)
 }
+
+func (m *memory) SeesAccounts(context.Context) bool { return !m.blind }
 
 func (m *memory) Change(_ context.Context, command proto.Message) (*messages.ObjectResponse, error) {
 	if before := m.between; before != nil {

@@ -29,6 +29,7 @@ type plan struct {
 	reads    map[Reference]*messages.Processor // what is read in repositories, by change
 	entry    *messages.ApplyChanges
 	warnings []string
+	accounts bool // whoever asks may read users and roles
 }
 
 func (p *plan) warn(format string, args ...any) {
@@ -54,7 +55,7 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 	}
 	found := map[string]*code{}
 	for {
-		p := &plan{request: m, document: wanted}
+		p := &plan{request: m, document: wanted, accounts: s.network.SeesAccounts(ctx)}
 		var lacking []*messages.Processor
 		err := s.network.Latest(ctx, func(view kv.View, applied uint64) (err error) {
 			lacking, err = s.compare(p, view, applied, owner, found)
@@ -72,6 +73,9 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 // compare fills in a plan, or says which code has to be read before.
 func (s *Service) compare(p *plan, view kv.View, applied uint64, owner string, found map[string]*code) (lacking []*messages.Processor, err error) {
 	now, wanted := Describe(view), &Document{Name: p.document.Name, Remove: p.document.Remove}
+	if !p.accounts {
+		now = now.withoutAccounts()
+	}
 	for _, o := range p.document.Objects { // Diff names what has no name
 		wanted.Objects = append(wanted.Objects, &Object{Reference: o.Reference, Values: o.Values})
 	}

@@ -21,7 +21,10 @@ const reading = "read the document"
 
 // Read reads a document in YAML, of which JSON is a part. What it does not know is
 // refused, with the line.
-func Read(text string) (*Document, error) {
+func Read(text string) (*Document, error) { return readBut(text, nil) }
+
+// readBut reads all sections but some.
+func readBut(text string, others []string) (*Document, error) {
 	if len(text) > MaxBytes {
 		return nil, messages.Errorf(messages.Invalid, reading, "", "it has %d bytes, and %d are the most", len(text), MaxBytes)
 	}
@@ -29,7 +32,7 @@ func Read(text string) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{document: &Document{}, lines: map[Reference]int{}}
+	r := &reader{document: &Document{}, lines: map[Reference]int{}, others: others}
 	if top != nil {
 		err = r.top(top)
 	}
@@ -92,6 +95,7 @@ func fromJSON(d *json.Decoder) (*yaml.Node, error) {
 type reader struct {
 	document *Document
 	lines    map[Reference]int
+	others   []string // sections that are passed over
 }
 
 // refuse says what is wrong, and where.
@@ -143,6 +147,8 @@ func (r *reader) top(n *yaml.Node) error {
 		case key.Value == "name":
 			r.document.Name = value.Value
 			return r.checkName(value)
+		case slices.Contains(r.others, key.Value):
+			return nil
 		case key.Value == "remove":
 			return r.remove(value)
 		case key.Value == workflows:
@@ -223,6 +229,9 @@ func (o *Object) say(s section, key, value *yaml.Node) error {
 		return err
 	}
 	text, err := w.form.settled(written)
+	if w.grants && err == nil {
+		text, err = settledGrants(text)
+	}
 	if err != nil {
 		return refuse(value, "%s: %v", w.name, err)
 	}
@@ -350,5 +359,5 @@ func (r *reader) remove(n *yaml.Node) error {
 }
 
 func removable(kind messages.Kind) bool {
-	return kind != messages.Kind_KIND_NETWORK && kind != messages.Kind_KIND_SCHEDULER
+	return kind != messages.Kind_KIND_NETWORK
 }

@@ -27,6 +27,8 @@ type Network interface {
 	Inspect(ctx context.Context, p *messages.Processor) (commit string, functions []*messages.Function, err error)
 	// Allow says why whoever asks may not make changes; nil: they may.
 	Allow(ctx context.Context, changes *messages.ApplyChanges) error
+	// SeesAccounts says whether whoever asks may read all users and roles.
+	SeesAccounts(ctx context.Context) bool
 	// RefuseHeld refuses to delete what holds calls.
 	RefuseHeld(ctx context.Context, op string, o *messages.Object) error
 	// CheckSchedule refuses a cron line or a zone that means nothing.
@@ -50,9 +52,12 @@ var _ messagesconnect.ComposeHandler = (*Service)(nil)
 // Export gives the document of what there is.
 func (s *Service) Export(ctx context.Context, request *connect.Request[messages.ExportRequest]) (*connect.Response[messages.ExportResponse], error) {
 	m := request.Msg
-	response := &messages.ExportResponse{}
+	response, accounts := &messages.ExportResponse{}, s.network.SeesAccounts(ctx)
 	err := s.network.Latest(ctx, func(view kv.View, applied uint64) error {
 		part := Describe(view).of(m.Document)
+		if !accounts {
+			part = part.withoutAccounts()
+		}
 		if m.Document != "" && len(part.Objects) == 0 {
 			return messages.Errorf(messages.NotFound, "export", "document "+m.Document, "it has made nothing that there is").
 				WithHint("without a name all is exported that people have made")

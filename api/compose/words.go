@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/nearest"
+	"github.com/elasticcode/flow/model"
 )
 
 // word is something that a document says of an object, and the field that keeps it.
@@ -19,6 +20,7 @@ type word struct {
 	code   bool   // it says which code runs: the repository is read when it changes
 	fixed  bool   // it makes the object what it is, and never changes
 	secret bool   // it may hold credentials, which no document shows
+	grants bool   // it lists privileges
 }
 
 // section is a part of a document that lists the objects of a kind.
@@ -64,6 +66,9 @@ var sections = []section{
 		{name: "max_calls", field: "processor.max_calls", form: asNumber, usual: "0"},
 		{name: "hostname", field: "processor.hostname", none: "localhost"},
 		{name: "needs", field: "processor.needs", form: asList},
+		{name: "scheduler", field: "processor.scheduler", none: model.DefaultScheduler},
+		{name: "strategy", field: "processor.strategy", form: asCapitals},
+		{name: "prefer", field: "processor.prefer"},
 		{name: "retries", field: "processor.retries", form: asNumber, usual: "0"},
 		{name: "retry_delay", field: "processor.retrydelay", form: asMillis, usual: "0"},
 		{name: "no_retry", field: "processor.no_retry", form: asList},
@@ -126,6 +131,15 @@ var sections = []section{
 		{name: "sockets", field: "sink.sockets", form: asList},
 		{name: "secret", field: "sink.secret"},
 		{name: "description", field: "sink.description"},
+	}},
+	{"roles", messages.Kind_KIND_ROLE, []word{{name: "privileges", field: "role.privileges", form: asList, grants: true}}},
+	{"users", messages.Kind_KIND_USER, []word{
+		{name: "email", field: "user.email"},
+		{name: "roles", field: "user.roles", form: asList},
+		{name: "privileges", field: "user.privileges", form: asList, grants: true},
+		{name: "revoked", field: "user.revoked", form: asList, grants: true},
+		{name: "service", field: "user.service", form: asBoolean, usual: "false", fixed: true},
+		{name: "enabled", field: "enabled", form: asBoolean, usual: "true", stays: true},
 	}},
 }
 

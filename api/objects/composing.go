@@ -43,8 +43,14 @@ func (c Composing) Inspect(ctx context.Context, p *messages.Processor) (string, 
 
 // Allow says why whoever asks may not make changes; nil: they may.
 func (c Composing) Allow(ctx context.Context, changes *messages.ApplyChanges) error {
-	return c.guard.AllowChanges(ctx, changes)
+	if err := c.guard.AllowChanges(ctx, changes); err != nil {
+		return err
+	}
+	return c.guard.GivesTogether(ctx, changes)
 }
+
+// SeesAccounts says whether whoever asks may read all users and roles.
+func (c Composing) SeesAccounts(ctx context.Context) bool { return c.guard.SeesAccounts(ctx) }
 
 // RefuseHeld refuses to delete what holds calls.
 func (c Composing) RefuseHeld(ctx context.Context, op string, o *messages.Object) error {

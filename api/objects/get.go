@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"slices"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -86,6 +87,7 @@ func describe(view kv.View, applied uint64, op string, m *messages.GetRequest, s
 		return nil, backend.NotFound(view, op, m.Kind, m.Name)
 	}
 	response := &messages.ObjectResponse{Object: model.Redacted(model.WithUsers(view, object, seen)), Position: &messages.Position{Group: uint32(messages.Meta), Index: applied}}
+	response.Cause = model.Cause(view, object)
 	for _, other := range related(view, object) {
 		response.Related = append(response.Related, model.Redacted(other))
 	}
@@ -111,6 +113,8 @@ func related(view kv.View, object *messages.Object) []*messages.Object {
 		return model.TaskArguments(view, id)
 	case messages.Kind_KIND_NODE:
 		return hanging(view, model.Filter{Node: id}, messages.Kind_KIND_AGENT, messages.Kind_KIND_DEPLOYMENT, messages.Kind_KIND_WORKER)
+	case messages.Kind_KIND_SCHEDULER:
+		return slices.DeleteFunc(listed(view, messages.Kind_KIND_NODE, model.Filter{}), func(node *messages.Object) bool { return node.GetNode().Scheduler != id })
 	case messages.Kind_KIND_AGENT:
 		return hanging(view, model.Filter{Node: object.GetAgent().GetNode()}, messages.Kind_KIND_WORKER)
 	case messages.Kind_KIND_DEPLOYMENT:

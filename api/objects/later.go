@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,10 +19,16 @@ func (o *Service) refuseLater(ctx context.Context, command proto.Message) error 
 			WithHint("the program that asks is newer: start the nodes with its version, too")
 	}
 	needs, secrets := laterFields(command)
-	if !needs && !secrets {
+	placing := placesLater(command)
+	if !needs && !secrets && !placing {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if placing {
+			if refusal := model.KnowsSchedulers(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
 		if secrets {
 			if refusal := model.KnowsSecrets(view, "add processor", ""); refusal != nil {
 				return refusal
@@ -49,4 +56,16 @@ func laterFields(command proto.Message) (needs, secrets bool) {
 		}
 	}
 	return needs, secrets
+}
+
+// placesLater says whether a command adds a processor with a scheduler, a strategy or a preferred node.
+func placesLater(command proto.Message) bool {
+	switch m := command.(type) {
+	case *messages.Create:
+		p := m.GetObject().GetProcessor()
+		return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != ""
+	case *messages.ApplyChanges:
+		return slices.ContainsFunc(m.GetChanges(), func(one *messages.ModelChange) bool { return placesLater(one.GetCreate()) })
+	}
+	return false
 }

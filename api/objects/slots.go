@@ -89,13 +89,16 @@ func (o *Service) weigh(ctx context.Context, workers []*messages.Object) {
 		for _, s := range slots.Slots {
 			if other := taken[s.Process]; other != nil {
 				s.Calls += other.Calls // of a process that runs the calls of several slots
+				if slices.Index(messages.WorkerStates[:], other.State) < slices.Index(messages.WorkerStates[:], s.State) {
+					s.State = other.State
+				}
 			}
 			taken[s.Process] = s
 		}
 		for _, object := range workers {
 			if w := object.GetWorker(); w.GetNode() == asked[i].Id {
 				s := taken[w.Process]
-				w.Memory, w.Cputime, w.Calls = s.GetMemory(), s.GetCputime(), s.GetCalls()
+				w.Memory, w.Cputime, w.Calls, w.State = s.GetMemory(), s.GetCputime(), s.GetCalls(), s.GetState()
 			}
 		}
 	}

@@ -1,0 +1,42 @@
+package compose
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestSchedulersUsersAndRolesComeAndGo(t *testing.T) {
+	const text = `schedulers:
+  - {name: gpu}
+processors:
+  - name: mix
+    gitrepo: https://git.example.org/shop
+    module: shop.mix
+    scheduler: gpu
+    strategy: EFFICIENT
+roles:
+  - {name: billing, privileges: [RUN_TASK mix.*]}
+users:
+  - {name: ann, roles: [operator, billing]}
+  - {name: ci, service: true, enabled: false}
+`
+	m := newMemory(t)
+	done := m.compose(&messages.ComposeRequest{Text: text})
+	if got := m.export(""); got != text {
+		t.Errorf("it exports\n%s", got)
+	}
+	if again := m.compose(&messages.ComposeRequest{Text: strings.Replace(text, "RUN_TASK", "run_task", 1)}); len(again.Changes) > 0 {
+		t.Errorf("applied twice it did\n%s", told(again))
+	}
+	if m.blind = true; strings.Contains(m.export(""), "billing") {
+		t.Error("users and roles are shown to somebody who may not read them")
+	}
+	m.blind = false
+	if m.compose(&messages.ComposeRequest{Text: done.Inverse}); m.export("") != "" {
+		t.Errorf("undone, there is still\n%s", m.export(""))
+	}
+	_, err := Read("roles: [{name: r, privileges: [FLY]}]")
+	wantError(t, err, messages.Invalid, "line 1", "FLY")
+}
