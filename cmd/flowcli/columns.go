@@ -79,7 +79,7 @@ var processorColumns = standard(
 	text("Module", func(o *messages.Object) string { return o.GetProcessor().GetModule() }),
 	text("Branch", func(o *messages.Object) string { return o.GetProcessor().GetBranch() }),
 	text("Commit", commitOf),
-	text("Host", func(o *messages.Object) string { return o.GetProcessor().GetHostname() }),
+	text("Host", hostOf),
 	text("Concurrency", concurrencyOf),
 	requested,
 	status,
@@ -101,6 +101,7 @@ var nodeColumns = standard(
 	text("Host", func(o *messages.Object) string { return o.GetNode().GetHostname() }),
 	number("CPUs", func(o *messages.Object) int64 { return int64(o.GetNode().GetCpus()) }),
 	text("Labels", func(o *messages.Object) string { return strings.Join(o.GetNode().GetLabels(), ", ") }),
+	reference("Scheduler", messages.Kind_KIND_SCHEDULER, func(o *messages.Object) string { return o.GetNode().GetScheduler() }),
 	text("API", func(o *messages.Object) string { return o.GetNode().GetApiAddress() }),
 	text("Version", func(o *messages.Object) string { return o.GetNode().GetVersion() }),
 	text("Isolation", func(o *messages.Object) string { return o.GetNode().GetIsolation() }),
@@ -132,7 +133,11 @@ var workerColumns = standard(
 	reference("Node", messages.Kind_KIND_NODE, func(o *messages.Object) string { return o.GetWorker().GetNode() }),
 	number("Slot", func(o *messages.Object) int64 { return int64(o.GetWorker().GetSlot()) }),
 	number("PID", func(o *messages.Object) int64 { return int64(o.GetWorker().GetProcess()) }),
+	text("Now", func(o *messages.Object) string { return o.GetWorker().GetState() }),
 	text("Memory", func(o *messages.Object) string { return bytesText(o.GetWorker().GetMemory()) }),
+	text("CPU Time", func(o *messages.Object) string {
+		return fmt.Sprintf("%.1f s", float64(o.GetWorker().GetCputime())/1000)
+	}),
 	number("Calls", func(o *messages.Object) int64 { return o.GetWorker().GetCalls() }),
 	text("Commit", func(o *messages.Object) string { return short(o.GetWorker().GetCommit()) }),
 	status,
@@ -177,6 +182,19 @@ func bound(n int64, unit string) string {
 		return ""
 	}
 	return strconv.FormatInt(n, 10) + unit
+}
+
+// hostOf writes where a processor is to run; empty: anywhere.
+func hostOf(o *messages.Object) string {
+	switch p := o.GetProcessor(); {
+	case p.GetHostname() != "":
+		return p.Hostname
+	case p.GetPrefer() != "":
+		return p.Prefer + " first"
+	case p.GetScheduler() != "":
+		return "any of " + p.Scheduler
+	}
+	return ""
 }
 
 // concurrencyOf writes how many slots a processor wants, and what it lacks.

@@ -124,7 +124,7 @@ func (c *cli) completeFields(cmd *cobra.Command) {
 	for flag, kind := range map[string]messages.Kind{
 		"socket": messages.Kind_KIND_SOCKET, "processor": messages.Kind_KIND_PROCESSOR,
 		"source": messages.Kind_KIND_SOCKET, "target": messages.Kind_KIND_SOCKET,
-		"queue": messages.Kind_KIND_QUEUE, "hostname": messages.Kind_KIND_NODE,
+		"queue": messages.Kind_KIND_QUEUE, "hostname": messages.Kind_KIND_NODE, "prefer": messages.Kind_KIND_NODE, "scheduler": messages.Kind_KIND_SCHEDULER,
 	} {
 		if cmd.Flags().Lookup(flag) != nil {
 			c.register(cmd, flag, func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {

@@ -13,9 +13,9 @@ import (
 func newDB(c *cli) *cobra.Command {
 	db := verbOf("db", "Not needed: the nodes keep all state", "The nodes keep all state; there is no database to look after.",
 		nothingToDo(c, "init", "Not needed", "the nodes keep the state, and make what they need when they start"),
-		nothingToDo(c, "migrate", "Not needed", "the nodes keep the state, and read what earlier versions wrote"),
-		destructive("drop", "Refused: it would throw everything away"),
-		destructive("rebuild", "Refused: it would throw everything away"),
+		nothingToDo(c, "migrate", "Not needed", "the nodes keep the state, and read what earlier versions wrote; flowcli upgrade check says how far an upgrade is"),
+		newDrop(c, "drop"),
+		newDrop(c, "rebuild"),
 		&cobra.Command{
 			Use: "json", Short: "Print all objects as JSON", Args: noArguments,
 			RunE: func(cmd *cobra.Command, _ []string) error { return c.dump(cmd.Context()) },

@@ -47,6 +47,9 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 	if t.kind == messages.Kind_KIND_PLUG {
 		forced = "also when messages at a gate would wait for nothing without it: they become dead letters"
 	}
+	if t.kind == messages.Kind_KIND_SCHEDULER {
+		forced = "also when it has processors: they go to the scheduler default, as its nodes do"
+	}
 	force := cmd.Flags().Bool("force", false, forced)
 	compromised := new(bool)
 	if t.kind == messages.Kind_KIND_NODE {

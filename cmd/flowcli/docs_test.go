@@ -51,9 +51,9 @@ func writeManual(root *cobra.Command) string {
 			}
 		}
 	}
-	b.WriteString("\n## Not needed here\n\nThese say so in a line and exit with 0: `--config`, `db init`, `db migrate`, `agent`, `scheduler`, `worker`.\n")
-	b.WriteString("(The last three exit with 5 where no node answers.) `web` and `api` print where the node serves them.\n")
-	b.WriteString("`db drop` and `db rebuild` are refused. `db json` prints all objects. [pyfi's command line](pyfi.md) has the whole list.\n")
+	b.WriteString("\n## Commands of pyfi\n\n`--config`, `db init` and `db migrate` say in a line that they are not needed, and exit with 0. `web` and `api` print where the node serves them.\n")
+	b.WriteString("`agent start` starts a node unless one runs here. `worker` lists workers; `scheduler` has `ls`, `add`, `update` and `delete`.\n")
+	b.WriteString("`db drop --yes NETWORK` and `db rebuild --yes NETWORK` delete all but nodes, users and roles. `db json` prints all objects. [pyfi's command line](pyfi.md) has the whole list.\n")
 	return b.String()
 }
 

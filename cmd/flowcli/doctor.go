@@ -106,6 +106,8 @@ func examine(ctx context.Context, network *client.Client) ([]finding, error) {
 	if networkProblem(info) != nil {
 		return findings, nil // nobody could tell more
 	}
+	slots, _ := network.Slots(ctx, &messages.ListSlotsRequest{}) // not everybody has the right to ask
+	findings = append(findings, examineFsync(slots.GetNodes())...)
 	var processors []*messages.Object
 	for o, err := range network.All(ctx, messages.Kind_KIND_PROCESSOR, "") {
 		if err != nil {

@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -33,5 +35,17 @@ func examineMachine() (findings []finding) {
 	if files, ok := openFiles(); ok && files < 4096 {
 		findings = append(findings, finding{"open files", soonWrong, fmt.Sprintf("a process may have %d", files), "ulimit -n 65536, or LimitNOFILE in the unit: each connection and each partition wants some"})
 	}
-	return findings
+	return append(findings, examineCgroups())
+}
+
+// examineCgroups says whether the kernel can bound workers here. Nothing is wrong if it cannot: --memory needs none.
+func examineCgroups() finding {
+	controllers, _ := os.ReadFile("/sys/fs/cgroup/cgroup.controllers") // version 1 has no such file (cgroups(7))
+	if has := strings.Fields(string(controllers)); slices.Contains(has, "memory") && slices.Contains(has, "pids") {
+		return finding{"cgroups", fine, "version 2, with memory and pids", ""}
+	}
+	if _, err := os.Stat("/sys/fs/cgroup/memory/cgroup.procs"); err == nil {
+		return finding{"cgroups", fine, "version 1, with memory", ""}
+	}
+	return finding{"cgroups", fine, "none for memory: flow-node --worker-memory cannot be used here", ""}
 }

@@ -12,6 +12,7 @@ import (
 const (
 	fullDisk   = 0.9 // of a disk: what is left goes faster than people think
 	oldBackup  = 7 * 24 * time.Hour
+	slowFsync  = 100 * time.Millisecond // each call waits for two
 	lowMemory  = 0.95
 	busyPerCPU = 4 // processes that want each CPU
 )
@@ -27,6 +28,9 @@ func examineNetwork(info *messages.NetworkInfo, now time.Time) (findings []findi
 	for _, g := range info.Groups {
 		if g.Problem != "" {
 			findings = append(findings, finding{groupName(g.Group), wrong, g.Problem, "bring the missing nodes back; for those that are lost for good: flow-node recover --help"})
+		}
+		if len(g.Lagging) > 0 {
+			findings = append(findings, finding{groupName(g.Group), soonWrong, "its replica lags on " + strings.Join(g.Lagging, ", "), "a node that has just started catches up; else look at its disk and its link"})
 		}
 	}
 	for _, name := range info.Unreachable {
@@ -87,6 +91,21 @@ func examineNode(o *messages.Object) (findings []finding) {
 	return findings
 }
 
+// examineFsync names the nodes whose disks are slow, or else the slowest.
+func examineFsync(nodes []*messages.NodeSlots) (findings []finding) {
+	var slowest time.Duration
+	for _, n := range nodes {
+		took := time.Duration(n.Fsync) * time.Microsecond
+		if slowest = max(slowest, took); took > slowFsync {
+			findings = append(findings, finding{"fsync", soonWrong, fmt.Sprintf("the disk of %s is slow: %v", n.Node, took.Round(time.Millisecond)), "flowcli node drain " + n.Node + " until it has a faster one"})
+		}
+	}
+	if findings == nil && slowest > 0 {
+		return []finding{{"fsync", fine, fmt.Sprintf("%.1f ms on the slowest disk", slowest.Seconds()*1000), ""}}
+	}
+	return findings
+}
+
 func ratio(part, whole int64) float64 {
 	if whole <= 0 {
 		return 0
@@ -105,7 +124,7 @@ func examineProcessors(all []*messages.Object) (findings []finding) {
 		case strings.HasPrefix(o.Status, "fail") || o.Status == "error":
 			findings = append(findings, finding{what, wrong, firstOf(o.Message, o.Status), "mend the code and: flowcli proc restart " + o.Name})
 		case o.Status != "running" && o.Message != "":
-			findings = append(findings, finding{what, soonWrong, o.Status + ": " + o.Message, "flowcli ls processor " + o.Name + " tells more"})
+			findings = append(findings, finding{what, soonWrong, o.Status + ": " + o.Message, "flowcli explain processor " + o.Name})
 		case shortfall > 0:
 			findings = append(findings, finding{what, soonWrong, fmt.Sprintf("it gets %d of %d slots", o.GetProcessor().Concurrency-shortfall, o.GetProcessor().Concurrency), "add a node, or lower --concurrency"})
 		default:

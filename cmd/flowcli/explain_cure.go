@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -47,9 +48,9 @@ func (s *standing) judgeFailed() {
 	switch {
 	case cure != "":
 		s.cures = []string{cure}
-	case strings.Contains(o.Message, "; or, "): // it says what helps
-		before, last, _ := cutLast(s.because, "; or, ")
-		s.because, s.cures = before, []string{last}
+	case s.cause == "apart":
+		s.because = "no node can keep its functions from the node's files and keys"
+		s.cures = []string{"start a node as root, or one with --isolation none", "if you trust the code: flowcli update processor " + o.Name + " --apart no"}
 	case p.Commit != "" || p.Gittag != "": // it would start the same again
 		s.cures = []string{"mend its code, then: flowcli update processor " + o.Name + " --commit COMMIT"}
 	default:
@@ -60,7 +61,7 @@ func (s *standing) judgeFailed() {
 func (s *standing) judgeStarting(others []occupant) {
 	o, pin := s.processor, s.processor.GetProcessor().GetHostname()
 	switch {
-	case strings.HasPrefix(o.Message, noCPU):
+	case s.cause == "no_cpu":
 		s.because = "no CPU is free for it: " + whoHas(others, pin)
 		s.cures = []string{anotherNode}
 		if pin != "" {
@@ -69,11 +70,15 @@ func (s *standing) judgeStarting(others []occupant) {
 		if len(others) > 0 {
 			s.cures = append(s.cures, "flowcli proc stop "+others[0].name)
 		}
-	case pin != "" && strings.HasSuffix(o.Message, " is not enabled"):
+	case pin != "" && s.cause == "node_drained":
 		s.cures = []string{"flowcli node undrain " + pin, "flowcli proc move " + o.Name + " --to any"}
 	case pin != "" && len(s.placed) == 0:
 		s.cures = []string{"flowcli proc move " + o.Name + " --to any"}
-	case strings.HasSuffix(o.Message, " is not enabled"), strings.HasSuffix(o.Message, " is down"):
+	case s.cause == "scheduler":
+		s.cures = []string{"flowcli update node NODE --scheduler " + cmp.Or(o.GetProcessor().GetScheduler(), "default")}
+	case s.cause == "memory":
+		s.cures = []string{"flowcli update processor " + o.Name + " --memory SIZE", "start a node with more memory"}
+	case s.cause == "node_drained", s.cause == "node_down":
 		s.cures = []string{"flowcli node ls"}
 	}
 	for _, d := range s.placed { // how far the environment is
@@ -111,8 +116,11 @@ func (s *standing) judgeWaiting() {
 	more := fmt.Sprintf("flowcli update processor %s -w %d", name, min(2*p.Concurrency, mostAtOnce))
 	switch {
 	case why.Cause == "no_slot":
-		s.because, _, _ = strings.Cut(why.Text, "; to let more run")
+		s.because = fmt.Sprintf("all that it runs waits for other calls, and -w lets no more than %d run", p.Concurrency)
 		helps(more)
+	case isTurn(why.Cause) && s.now.cramped:
+		s.because = "other workers have the memory that its --memory asks for"
+		helps("flowcli update processor "+name+" --memory SIZE", anotherNode)
 	case isTurn(why.Cause) && s.now.running >= int(p.Concurrency):
 		s.because = fmt.Sprintf("-w lets no more than %d run at the same time", p.Concurrency)
 		if helps(more); s.room.free < mostCPUs(p)/int(max(p.Concurrency, 1)) {

@@ -52,6 +52,7 @@ since when and for what; and the command that helps.`,
 // standing is how a processor stands: what the network tells of it, and what follows.
 type standing struct {
 	processor *messages.Object
+	cause     string             // why it has no slots, or update_failed
 	placed    []*messages.Object // its deployments
 	at        *processorsNow
 	now       *processorNow
@@ -75,7 +76,7 @@ func (c *cli) standingOf(ctx context.Context, net *client.Client, name string) (
 	if err != nil {
 		return nil, err
 	}
-	s := &standing{processor: found.Object}
+	s := &standing{processor: found.Object, cause: found.Cause}
 	for _, o := range found.Related {
 		if o.GetDeployment() != nil {
 			s.placed = append(s.placed, o)
@@ -87,7 +88,7 @@ func (c *cli) standingOf(ctx context.Context, net *client.Client, name string) (
 		c.lookCloser(ctx, net, s)
 	}
 	var others []occupant
-	if strings.HasPrefix(s.processor.Message, noCPU) {
+	if s.cause == "no_cpu" {
 		others = c.occupants(ctx, s.processor)
 	}
 	s.judge(others)
@@ -117,7 +118,7 @@ func (s *standing) roomOn(nodes []*messages.NodeSlots) (r room) {
 	p := s.processor.GetProcessor()
 	for _, node := range nodes {
 		here := slices.ContainsFunc(s.placed, func(d *messages.Object) bool { return d.GetDeployment().Hostname == node.Node })
-		if node.Error != "" || !here && (p.Hostname != "" || len(p.Needs) > 0) {
+		if node.Error != "" || !here && (p.Hostname != "" || len(p.Needs) > 0 || p.Scheduler != "") {
 			continue
 		}
 		r.free += 1000 * int(node.Cpus)
@@ -204,7 +205,7 @@ func (s *standing) apartFromCalls() (all []matter) {
 	again := "flowcli proc restart " + s.processor.Name
 	if s.update != "" {
 		m := matter{name: "update", text: s.update}
-		if strings.Contains(s.update, " failed on ") {
+		if s.cause == "update_failed" {
 			m.cure = "mend its code, then: " + again
 		}
 		all = append(all, m)
@@ -212,6 +213,9 @@ func (s *standing) apartFromCalls() (all []matter) {
 	for _, d := range s.placed {
 		if d.Status == "failed" {
 			all = append(all, matter{"failing", "on " + d.GetDeployment().Hostname + ": " + briefly(d.Message), "mend that node, then: " + again})
+		}
+		if d.Status == "running" && d.Message != "" {
+			all = append(all, matter{name: "note", text: "on " + d.GetDeployment().Hostname + ": " + d.Message})
 		}
 	}
 	return all
@@ -287,7 +291,7 @@ func (s *standing) document() document.Object {
 	}
 	d := document.Object{
 		{Name: "processor", Value: s.processor.Name}, {Name: "status", Value: s.processor.Status}, {Name: "text", Value: s.because},
-		{Name: "cause"}, {Name: "since"}, {Name: "waiting"}, {Name: "running"}, {Name: "workers"}, {Name: "at_gates"}, {Name: "update", Value: orNull(s.update)}, {Name: "do", Value: cures},
+		{Name: "cause", Value: orNull(s.cause)}, {Name: "since"}, {Name: "waiting"}, {Name: "running"}, {Name: "workers"}, {Name: "at_gates"}, {Name: "update", Value: orNull(s.update)}, {Name: "do", Value: cures},
 	}
 	if s.why != nil {
 		d[3].Value, d[4].Value = orNull(s.why.Cause), clock(s.now.since.UnixMicro())

@@ -13,6 +13,7 @@ import (
 // standings are processors as the network tells of them, one for each thing that can be the matter.
 var standings = []struct {
 	is      string
+	cause   string
 	object  *messages.Object // what is not given is that of a processor that runs
 	spec    *messages.Processor
 	placed  []*messages.Object                // where it is not on node a, running
@@ -28,16 +29,16 @@ var standings = []struct {
 	{is: "not enabled", object: &messages.Object{Status: "stopped", Message: "it is not enabled"}},
 	{is: "paused", object: &messages.Object{Status: "paused", RequestedStatus: "paused"}},
 	{is: "paused with the network", object: &messages.Object{Status: "paused", Message: "the network is paused"}},
-	{is: "without a CPU", object: &messages.Object{Status: "starting", Message: "no free CPU"}, placed: []*messages.Object{}, others: "busy busy"},
-	{is: "without a node that fits", object: &messages.Object{Status: "starting", Message: "no node has gpu=a100: start one with --label gpu=a100"}, placed: []*messages.Object{}},
-	{is: "pinned to a drained node", object: &messages.Object{Status: "starting", Message: "node b, to which it is pinned, is not enabled"},
+	{is: "without a CPU", cause: "no_cpu", object: &messages.Object{Status: "starting", Message: "no free CPU"}, placed: []*messages.Object{}, others: "busy busy"},
+	{is: "without a node that fits", cause: "labels", object: &messages.Object{Status: "starting", Message: "no node has gpu=a100: start one with --label gpu=a100"}, placed: []*messages.Object{}},
+	{is: "pinned to a drained node", cause: "node_drained", object: &messages.Object{Status: "starting", Message: "node b, to which it is pinned, is not enabled"},
 		spec: &messages.Processor{Hostname: "b"}, placed: []*messages.Object{}},
-	{is: "not to be kept apart", object: &messages.Object{Status: "failed", Message: "no node can keep its functions from the node's files and keys: start a node as root; or, if you trust the code: flowcli update processor report --apart no"}},
+	{is: "not to be kept apart", cause: "apart", object: &messages.Object{Status: "failed", Message: "no node can keep its functions from the node's files and keys: start a node as root; or, if you trust the code: flowcli update processor report --apart no"}},
 	{is: "being built", object: &messages.Object{Status: "starting", Message: "building environment on a"},
 		placed: []*messages.Object{{Status: "building", Message: "Collecting numpy\nDownloading numpy"}}, queued: 1, oldest: &messages.Explanation{Cause: "building"}},
 	{is: "failing", object: &messages.Object{Status: "failed", Message: "exited with status 70\nTraceback\nModuleNotFoundError: No module named 'numpy'"}},
 	{is: "failing on one node", placed: []*messages.Object{{Status: "running"}, {Status: "failed", Message: "no space left on device"}}, states: "idle"},
-	{is: "updated in vain", object: &messages.Object{Message: "update to commit 1234 failed on a; commit 0123 runs on:\nTraceback\nSyntaxError: invalid syntax"}, states: "idle"},
+	{is: "updated in vain", cause: "update_failed", object: &messages.Object{Message: "update to commit 1234 failed on a; commit 0123 runs on:\nTraceback\nSyntaxError: invalid syntax"}, states: "idle"},
 	{is: "at its limit", queued: 7, oldest: &messages.Explanation{Cause: "turn", Text: "next: all slots are busy"}, states: "busy busy"},
 	{is: "at its limit, and so are the CPUs", spec: &messages.Processor{Concurrency: 4}, queued: 7, oldest: &messages.Explanation{Cause: "turn", Text: "next: all slots are busy"}, states: "busy busy busy busy"},
 	{is: "behind others", queued: 412, oldest: &messages.Explanation{Cause: "no_cpu", Text: "no CPU is free on node a: etl has 4; it is next in line"}, states: "waiting", others: "busy busy busy busy"},
@@ -50,11 +51,14 @@ var standings = []struct {
 			f.flow = append(f.flow, &messages.FlowSocket{Name: "report.send", Processor: o.Name, Figures: &messages.SocketFigures{Queued: 5, AtGate: 1},
 				Oldest: &messages.Explanation{Id: fakeCall("", 2).Id, Cause: "retry", Text: "retry in 3 s", Since: fakeUpdated}})
 		}},
+	{is: "of a scheduler without nodes", cause: "scheduler", object: &messages.Object{Status: "starting", Message: "scheduler default has no node"}, placed: []*messages.Object{}},
+	{is: "waiting for memory", queued: 1, oldest: &messages.Explanation{Cause: "no_cpu"}, states: "waiting", others: "busy",
+		explain: func(f *fake, _ *messages.Object) { f.slots[0].Slots[0].LacksMemory = true }},
 }
 
 // standingNetwork has one of the standings, and another processor beside it.
 func standingNetwork(i int) *fake {
-	at, f := &standings[i], &fake{}
+	at, f := &standings[i], &fake{cause: standings[i].cause}
 	etl := f.add(&messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Name: "etl", Spec: &messages.Object_Processor{Processor: &messages.Processor{Concurrency: 4}}})
 	f.add(&messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: "etl.load", Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: etl.Id}}})
 	spec := &messages.Processor{Concurrency: cmp.Or(at.spec.GetConcurrency(), 2), Hostname: at.spec.GetHostname(), Ratelimit: at.spec.GetRatelimit()}

@@ -34,6 +34,8 @@ const (
 
 // fake is a network in memory behind the real API.
 type fake struct {
+	cause string // that Get gives
+
 	problem string // why partition 1 serves nobody
 	messagesconnect.UnimplementedTasksHandler
 	messagesconnect.UnimplementedObjectsHandler
@@ -249,7 +251,7 @@ func (f *fake) Get(_ context.Context, r *connect.Request[messages.GetRequest]) (
 	if err != nil {
 		return nil, err
 	}
-	response := &messages.ObjectResponse{Object: o}
+	response := &messages.ObjectResponse{Object: o, Cause: f.cause}
 	if o.Kind == messages.Kind_KIND_SOCKET {
 		response.Gate = f.gate
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -62,6 +63,7 @@ func (s *shell) runWith(ctx context.Context, stdin io.Reader, args ...string) ra
 		getenv:   func(name string) string { return s.env[name] },
 		user:     func() string { return "joe" },
 		live:     func() ([]discovery.Entry, error) { return s.live, nil },
+		runNode:  func(_ context.Context, flags []string) error { _, err := fmt.Fprintln(&out, "node", flags); return err },
 		patience: 50 * time.Millisecond,
 		columns:  func() int { return s.columns },
 		told:     10 * time.Millisecond,

@@ -46,6 +46,9 @@ func things() []thing {
 			notAdded: "a node adds itself: start the program `node` on that machine, with --join HOST:PORT to name a node of this network",
 		},
 		{
+			kind: messages.Kind_KIND_SCHEDULER, name: "scheduler", plural: "schedulers", fields: schedulerFields, columns: schedulerColumns,
+		},
+		{
 			kind: messages.Kind_KIND_AGENT, name: "agent", plural: "agents", columns: agentColumns,
 			notAdded:   "each node brings its agent: start a node",
 			notUpdated: "an agent reports what it is: start its node again with other flags (node --help)",

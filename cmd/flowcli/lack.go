@@ -41,6 +41,8 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 	others := c.occupants(ctx, o)
 	var hint string
 	switch {
+	case has > 0 && p.Memory > 0:
+		hint = "a node takes as many workers as its CPUs and its memory hold: start another node, or lower --memory"
 	case has > 0:
 		hint = "start another node, or leave it: calls that wait for others' results need no CPU"
 	case len(others) == 0:

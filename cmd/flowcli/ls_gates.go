@@ -61,7 +61,7 @@ func (c *cli) listGates(ctx context.Context, sockets []string) error {
 		}
 	}
 	if c.structured() {
-		return c.write(gatesDocument(gates))
+		return c.writeRows(gatesDocument(gates))
 	}
 	return c.gateTable(gates)
 }

@@ -21,7 +21,7 @@ func newLsSlots(c *cli) *cobra.Command {
 
 busy     a call runs
 lending  its call waits for another's result, and others use the CPU
-waiting  for a CPU; 1 is next in line
+waiting  for a CPU, or for the memory that --memory asks for; 1 is next in line
 idle     it has a CPU, which the next that waits gets
 parked   its worker waits without a CPU, and is warm`,
 		Example: "flowcli ls slots\nflowcli ls slots pyfi.processors.sample",
@@ -65,16 +65,19 @@ func (c *cli) listSlots(ctx context.Context, request *messages.ListSlotsRequest)
 			if s.Place > 0 {
 				state = fmt.Sprintf("waiting, %d in line", s.Place)
 			}
+			if s.LacksMemory {
+				state = "waiting for memory"
+			}
 			rows = append(rows, []string{s.Processor, node.Node, strconv.Itoa(int(s.Number)), state, clock(s.Since), processID(s)})
 			list = append(list, document.Object{
 				{Name: "processor", Value: s.Processor}, {Name: "node", Value: node.Node}, {Name: "slot", Value: s.Number}, {Name: "state", Value: s.State},
 				{Name: "place", Value: s.Place}, {Name: "since", Value: orNull(clock(s.Since))}, {Name: "process", Value: s.Process},
-				{Name: "call_cpus", Value: float64(s.CallCpus) / 1000}, {Name: "call", Value: orNull(s.Call)},
+				{Name: "call_cpus", Value: float64(s.CallCpus) / 1000}, {Name: "call", Value: orNull(s.Call)}, {Name: "lacks_memory", Value: s.LacksMemory},
 			})
 		}
 	}
 	if c.structured() {
-		return c.write(document.Object{{Name: "slots", Value: list}})
+		return c.writeRows(document.Object{{Name: "slots", Value: list}})
 	}
 	return c.table([]string{"Processor", "Node", "Slot", "State", "Since", "PID"}, rows)
 }

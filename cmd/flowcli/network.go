@@ -150,8 +150,14 @@ func networkProblem(info *messages.NetworkInfo) error {
 	}
 	e := messages.Errorf(messages.Unavailable, "show network", "", "%d of %d groups do not serve, as node %s sees it; its view of the nodes is as of %s\n  %s",
 		len(problems), len(info.Groups), info.SeenBy, since, strings.Join(problems, "\n  "))
-	if len(info.Unreachable) > 0 {
-		return e.WithHint("start these nodes again, or see what cuts them off: %s; if they are lost for good: flow-node recover --help", strings.Join(info.Unreachable, ", "))
+	missing := slices.Clone(info.Unreachable)
+	for _, o := range info.Nodes {
+		if o.Status == "down" {
+			missing = append(missing, o.Name)
+		}
+	}
+	if slices.Sort(missing); len(missing) > 0 {
+		return e.WithHint("start these nodes again, or see what cuts them off: %s; if they are lost for good: flow-node recover --help", strings.Join(missing, ", "))
 	}
 	return e
 }

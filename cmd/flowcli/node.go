@@ -21,5 +21,6 @@ func newNode(c *cli) *cobra.Command {
 
 To take a node out of service: "flowcli node drain NAME", then stop its process by
 SIGTERM, and when it does not come back: "flowcli delete node NAME". A deleted node that
-starts again says so and ends; with an empty data directory it joins anew.`, ls, newInvite(c), newDrain(c), newUndrain(c))
+starts again says so and ends; with an empty data directory it joins anew.`, ls, newInvite(c), newDrain(c), newUndrain(c),
+		calledAs("remove", newDeleteObject(c, thingOf(messages.Kind_KIND_NODE))))
 }

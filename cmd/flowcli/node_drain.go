@@ -27,12 +27,13 @@ func newDrain(c *cli) *cobra.Command {
 		Short: "Give a node no more work, and wait until it has none",
 		Long: `Give a node no more work, and wait until it has none: its slots go to other
 nodes, and what runs there has the time of --for to end, else it runs again
-elsewhere. Nodes that have its data vote in its place. At the end it says
-whether the node may be stopped.
+elsewhere. Other nodes lead in its place, and those that have its data vote for
+it. At the end it says whether the node may be stopped.
 
 Typed again with another --for, it gives running calls that time from then on.
 
-With --leave it waits until the node is stopped, too, and has the network forget it.
+With --leave other nodes get its data, too. Then it waits until the node is
+stopped, and has the network forget it.
 
 Interrupted, the node stays without work until "node undrain".`,
 		Example: "flowcli node drain node2 && ssh node2 systemctl stop flow\nflowcli node drain node2 --for 10m\nflowcli node drain node2 --leave",
@@ -76,6 +77,9 @@ func (c *cli) drain(ctx context.Context, network *client.Client, node string, ti
 		return err
 	}
 	if leaves {
+		if err := askToLeave(ctx, network, info, node); err != nil {
+			return err
+		}
 		return c.leave(ctx, network, node)
 	}
 	return c.tellDrained(info, node)
@@ -114,10 +118,14 @@ func (c *cli) awaitIdle(ctx context.Context, network *client.Client, node string
 	last, told := "", time.Time{}
 	for {
 		found, err := network.Slots(ctx, &messages.ListSlotsRequest{Node: node})
+		left := workOf(found)
+		if errors.Is(err, messages.Invalid) || slices.ContainsFunc(found.GetNodes(), func(n *messages.NodeSlots) bool { return n.Error != "" }) {
+			found = &messages.ListSlotsResponse{}
+			left, err = callsAt(ctx, network, node)
+		}
 		if err != nil {
 			return err
 		}
-		left := workOf(found)
 		if left == "" {
 			return nil
 		}
@@ -129,6 +137,16 @@ func (c *cli) awaitIdle(ctx context.Context, network *client.Client, node string
 			return err
 		}
 	}
+}
+
+// callsAt asks the partitions what runs at a node that does not say it, as those of the first release cannot.
+func callsAt(ctx context.Context, network *client.Client, node string) (string, error) {
+	found, err := network.ListCalls(ctx, &messages.ListCallsRequest{States: []string{"running"}, Rows: messages.MaxPageRows})
+	there := slices.DeleteFunc(found.GetCalls(), func(call *messages.CallInfo) bool { return call.Node != node })
+	if len(there) == 0 {
+		return "", err
+	}
+	return counted(int64(len(there)), "call"), nil
 }
 
 // pause waits a moment, unless somebody interrupts.
@@ -149,11 +167,11 @@ const votesLimit = 30 * time.Second
 func (c *cli) awaitVotes(ctx context.Context, network *client.Client, node string) (info *messages.NetworkInfo, err error) {
 	for until, told := time.Now().Add(votesLimit), false; ; told = true {
 		info, err = network.Network(ctx)
-		if err != nil || !canGiveVotes(info, node) || time.Now().After(until) {
+		if err != nil || !canGiveVotes(info, node) && !catchesUp(info, node) || time.Now().After(until) {
 			return info, err
 		}
 		if !told {
-			c.notef("node %s gives its votes to others", node)
+			c.notef("node %s hands over what it leads, and the votes that others can take", node)
 		}
 		if err := pause(ctx, drainLook); err != nil {
 			return info, err
@@ -161,20 +179,32 @@ func (c *cli) awaitVotes(ctx context.Context, network *client.Client, node strin
 	}
 }
 
-// canGiveVotes says whether a node votes in some group that another one follows which stays.
+// catchesUp says that a node is needed while a live replica lags, as all do for a moment in the eyes of a new leader.
+func catchesUp(info *messages.NetworkInfo, node string) bool {
+	return isNeeded(info, node) && slices.ContainsFunc(info.Nodes, func(n *messages.Object) bool {
+		return n.Status == "up" && slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool {
+			return slices.Contains(g.Lagging, n.Name)
+		})
+	})
+}
+
+// canGiveVotes says whether a node votes in some group that another one follows which stays, or leads one in which such a node votes.
 func canGiveVotes(info *messages.NetworkInfo, node string) bool {
+	yields := slices.ContainsFunc(info.Nodes, func(n *messages.Object) bool { // earlier releases lead until they stop
+		return n.Name == node && n.GetNode().GetFeatureLevel() >= messages.LevelSchedulers
+	})
 	stays := func(name string) bool {
-		return slices.ContainsFunc(info.Nodes, func(n *messages.Object) bool { return n.Name == name && n.Enabled && n.Status == "up" })
+		return slices.ContainsFunc(info.Nodes, func(n *messages.Object) bool { return n.Name == name && name != node && n.Enabled && n.Status == "up" })
 	}
 	return slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool {
-		return slices.Contains(g.Voters, node) && slices.ContainsFunc(g.Nonvoters, stays)
+		return slices.Contains(g.Voters, node) && slices.ContainsFunc(g.Nonvoters, stays) || yields && g.Leader == node && slices.ContainsFunc(g.Voters, stays)
 	})
 }
 
 // workOf names the processors with a worker on nodes, with how many calls run; a node that does not answer has none.
 func workOf(found *messages.ListSlotsResponse) string {
 	calls := map[string]int64{}
-	for _, node := range found.Nodes {
+	for _, node := range found.GetNodes() {
 		for _, slot := range node.Slots {
 			if runsCall(slot) {
 				calls[slot.Processor]++

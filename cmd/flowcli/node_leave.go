@@ -25,6 +25,32 @@ func (c *cli) checkLeaves(ctx context.Context, node string) error {
 	return err
 }
 
+// askToLeave has a node's replicas made anew on others. Below the level for that, they are once it is forgotten.
+func askToLeave(ctx context.Context, network *client.Client, info *messages.NetworkInfo, node string) error {
+	if info.FeatureLevel < messages.LevelSchedulers {
+		return nil
+	}
+	_, err := network.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_NODE, Name: node, Object: &messages.Object{RequestedStatus: "down"}, Fields: []string{"requested_status"}})
+	return err
+}
+
+// votesOf counts the votes of a node that another one is about to take, and those that nobody can take.
+func votesOf(info *messages.NetworkInfo, node string) (moving, staying int64) {
+	for _, g := range info.Groups {
+		heir := func(n *messages.Object) bool {
+			return n.Enabled && n.Status == "up" && !slices.Contains(g.Voters, n.Name)
+		}
+		switch {
+		case info.FeatureLevel < messages.LevelSchedulers || !slices.Contains(g.Voters, node):
+		case len(g.Voters)%2 == 0 || slices.ContainsFunc(info.Nodes, heir): // an even number: the heir votes already
+			moving++
+		default:
+			staying++
+		}
+	}
+	return moving, staying
+}
+
 // leave waits until a node without work has been stopped, and has the network forget it. Only whoever looks after its
 // machine can keep it from starting again.
 func (c *cli) leave(ctx context.Context, network *client.Client, node string) error {
@@ -70,9 +96,14 @@ func othersOf(info *messages.NetworkInfo, node, scheme string) (addresses []stri
 func leaving(info *messages.NetworkInfo, node string) string {
 	up := slices.ContainsFunc(info.Nodes, func(n *messages.Object) bool { return n.Name == node && n.Status == "up" })
 	stuck := slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" })
+	moving, staying := votesOf(info, node)
 	switch {
+	case up && moving > 0:
+		return fmt.Sprintf("node %s still has %s: other nodes copy its data", node, counted(moving, "vote"))
 	case up && isNeeded(info, node):
 		return "node " + node + " has no work, but do not stop it yet: the network has no majority without it. Start another node"
+	case up && staying > 0:
+		return fmt.Sprintf("node %s has no work, and %s that nobody can take: start another node; or stop it, and it leaves a network that tolerates one loss less", node, counted(staying, "vote"))
 	case up:
 		return "node " + node + " has no work: stop it, and it leaves the network"
 	case stuck: // it may be what is missing

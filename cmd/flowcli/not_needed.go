@@ -62,15 +62,14 @@ func (c *cli) notNeeded(what, why string) error {
 
 // notNeededVerbs are verbs that need nothing here, and say so.
 func notNeededVerbs(c *cli) []*cobra.Command {
-	const nodes = "each node brings its own; start a node with the program `node`"
 	return []*cobra.Command{
 		newDB(c),
-		byNodes(c, "agent", "Not needed: each node runs its agent", nodes),
+		newAgent(c),
 		newServed(c, "web", "Say where the network's pages are"),
 		newServed(c, "api", "Say where the network's API is"),
-		byNodes(c, "scheduler", "Not needed: the nodes spread the work", "the nodes spread the work themselves; flowcli ls schedules shows what runs at set times"),
+		newScheduler(c),
 		elsewhere("user", "Say where users are looked after", "flowcli add user, update user, ls users, delete user; flowcli add privilege"),
-		byNodes(c, "worker", "Not needed: nodes start workers", "nodes start as many workers as a processor's concurrency asks for: flowcli update processor -n NAME -w NUMBER"),
+		newWorker(c),
 	}
 }
 
@@ -162,15 +161,4 @@ func commandLine(cmd *cobra.Command, args []string) string {
 		line += " " + arg
 	}
 	return line
-}
-
-// destructive refuses what would throw data away.
-func destructive(name, short string) *cobra.Command {
-	return &cobra.Command{
-		Use: name, Short: short, DisableFlagParsing: true,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would throw away all objects and calls, and there is no database to do it to").
-				WithHint("to start afresh, stop the nodes and start them with another --data directory; to remove one thing, flowcli delete")
-		},
-	}
 }

@@ -48,6 +48,11 @@ func (c *cli) writeList(rows []document.Object, whole document.Object) error {
 	return nil
 }
 
+// writeRows is writeList for a document whose first member is its rows.
+func (c *cli) writeRows(whole document.Object) error {
+	return c.writeList(whole[0].Value.([]document.Object), whole)
+}
+
 // writeCSV puts a table on stdout for spreadsheets. One that goes on has its header once.
 func (c *cli) writeCSV(header []string, rows [][]string) error {
 	w := csv.NewWriter(c.out)

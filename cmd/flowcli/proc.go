@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -52,9 +55,15 @@ func newControl(c *cli, action, short string) *cobra.Command {
 const anywhere = "any"
 
 func newProcMove(c *cli) *cobra.Command {
-	cmd := processorCommand(c, "move", "Let a processor run on one node alone, or with --to any wherever there is room")
+	cmd := processorCommand(c, "move", "Let a processor run on one node first, or with --to any wherever there is room")
+	cmd.Long = `Let a processor run on one node first, and on others when that one is full or away.
+A processor that is pinned with --hostname is pinned to the new node. With --to any
+it runs wherever there is room.`
 	cmd.Example = "flowcli proc move proc1 --to node2\nflowcli proc move proc1 --to any"
 	to := cmd.Flags().String("to", "", "name of the node")
+	c.register(cmd, "to", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+		return c.completeNames(messages.Kind_KIND_NODE)(cmd, nil, typed)
+	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)
 		if err != nil {
@@ -67,23 +76,63 @@ func newProcMove(c *cli) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		pin := ""
+		target := ""
 		if *to != anywhere {
 			node, err := net.Get(cmd.Context(), messages.Kind_KIND_NODE, *to)
 			if err != nil {
 				return err
 			}
-			pin = node.Object.Name
+			target = node.Object.Name
 		}
-		moved, err := net.Update(cmd.Context(), &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: name, Fields: []string{"processor.hostname"},
-			Object: &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{Hostname: pin}}}})
+		moved, err := move(cmd.Context(), net, name, target)
 		if err != nil {
 			return err
 		}
 		c.tellLack(cmd.Context(), moved.Object)
+		c.tellUnmoved(cmd.Context(), net, moved.Object)
 		return c.changed(moved)
 	}
 	return cmd
+}
+
+// move makes a node the one that a processor prefers, or moves its pin. Networks that know no preference pin it.
+func move(ctx context.Context, net *client.Client, name, node string) (*messages.ObjectResponse, error) {
+	found, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
+	if err != nil {
+		return nil, err
+	}
+	set := func(p *messages.Processor, fields ...string) (*messages.ObjectResponse, error) {
+		return net.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: name, Fields: fields,
+			Object: &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: p}}})
+	}
+	p := found.Object.GetProcessor()
+	prefers := node == "" && p.GetPrefer() != ""
+	if node != "" && p.GetHostname() == "" {
+		info, err := net.Network(ctx)
+		if err != nil {
+			return nil, err
+		}
+		prefers = info.FeatureLevel >= messages.LevelSchedulers
+	}
+	if prefers {
+		return set(&messages.Processor{Prefer: node}, "processor.hostname", "processor.prefer")
+	}
+	return set(&messages.Processor{Hostname: node}, "processor.hostname")
+}
+
+// tellUnmoved says when a processor has slots, but none on the node that it prefers.
+func (c *cli) tellUnmoved(ctx context.Context, net *client.Client, o *messages.Object) {
+	node := o.GetProcessor().GetPrefer()
+	found, _ := net.Get(ctx, o.Kind, o.Name) // without an answer there is nothing to add
+	var placed []string
+	for _, other := range found.GetRelated() {
+		if d := other.GetDeployment(); d != nil {
+			placed = append(placed, d.Hostname)
+		}
+	}
+	if node != "" && len(placed) > 0 && !slices.Contains(placed, node) {
+		c.notef("processor %s stays on %s until node %s is up, enabled, and has the scheduler, labels and memory that it needs", o.Name, strings.Join(placed, ", "), node)
+	}
 }
 
 func newProcRemove(c *cli) *cobra.Command {

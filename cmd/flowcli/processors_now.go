@@ -37,9 +37,10 @@ type processorsNow struct {
 
 // processorNow is what one processor has of them.
 type processorNow struct {
-	cpus    int // thousandths
-	running int // calls
-	inLine  int // slots that wait for a CPU
+	cpus    int  // thousandths
+	running int  // calls
+	inLine  int  // slots that wait for a CPU
+	cramped bool // a slot waits for memory
 	waiting int64
 	atGates int64                  // messages
 	sockets []*messages.FlowSocket // where something waits
@@ -105,6 +106,7 @@ func (p *processorNow) addSlot(node string, s *messages.SlotInfo) {
 		p.cpus += int(s.CallCpus)
 	case s.State == "waiting":
 		p.inLine++
+		p.cramped = p.cramped || s.LacksMemory
 	}
 	if s.Process == 0 {
 		return
@@ -145,6 +147,9 @@ func (p *processorNow) in(state string) (n int) {
 
 // why says what the oldest call waits for.
 func (p *processorNow) why() string {
+	if p.cramped && isTurn(p.oldest.GetCause()) {
+		return "other workers have the memory"
+	}
 	if cause := p.oldest.GetCause(); p.inLine > 0 && (cause == "turn" || cause == "no_cpu") {
 		return "the CPUs are busy"
 	}

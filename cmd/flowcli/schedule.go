@@ -88,7 +88,7 @@ func (c *cli) listSchedules(ctx context.Context, socket string, next int) error 
 		return err
 	}
 	if c.structured() {
-		return c.write(schedulesDocument(schedules))
+		return c.writeRows(schedulesDocument(schedules))
 	}
 	var rows [][]string
 	for _, s := range schedules {

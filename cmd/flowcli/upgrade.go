@@ -121,7 +121,47 @@ func upgradeChecks(info *messages.NetworkInfo, now time.Time) []upgradeCheck {
 	if now.Sub(time.UnixMicro(info.BackupAt)) > recent {
 		backup.todo = "make one: flowcli backup FILE"
 	}
-	return []upgradeCheck{version, level, losses, backup}
+	return append([]upgradeCheck{version, level, losses, backup, diskCheck(info)}, nextRestart(info)...)
+}
+
+// diskCheck names the fullest disk: a node that comes back may be sent a snapshot.
+func diskCheck(info *messages.NetworkInfo) upgradeCheck {
+	check, fullest := upgradeCheck{what: "disks", is: "not known"}, 0.0
+	for _, o := range info.Nodes {
+		if used := ratio(o.GetNode().GetDiskusage(), o.GetNode().GetDisksize()); used > fullest {
+			check.is, fullest = fmt.Sprintf("%.0f %% full at most, on %s", 100*used, o.Name), used
+		}
+	}
+	if fullest > fullDisk {
+		check.todo = "make room before the next node is restarted"
+	}
+	return check
+}
+
+// nextRestart names the node to restart next, if nodes differ. Versions have no order, so the new one is that with the
+// highest feature level, and among those the version of this program. Leaders come last, so that they change seldom.
+func nextRestart(info *messages.NetworkInfo) []upgradeCheck {
+	var newest *messages.Node
+	for _, o := range info.Nodes {
+		if n := o.GetNode(); newest == nil || n.FeatureLevel > newest.FeatureLevel || n.FeatureLevel == newest.FeatureLevel && n.Version == messages.Version {
+			newest = n
+		}
+	}
+	older := slices.DeleteFunc(slices.Clone(info.Nodes), func(o *messages.Object) bool { return o.GetNode().Version == newest.Version })
+	if len(older) == 0 {
+		return nil
+	}
+	leads := map[string]int{}
+	for _, g := range info.Groups {
+		leads[g.Leader]++
+	}
+	for _, o := range info.Nodes {
+		if o.Status == "down" {
+			return []upgradeCheck{{"next node", o.Name + ", which is down", "start it as " + newest.Version}}
+		}
+	}
+	next := slices.MinFunc(older, func(a, b *messages.Object) int { return leads[a.Name] - leads[b.Name] })
+	return []upgradeCheck{{"next node", next.Name, "flowcli node drain " + next.Name + ", and restart it as " + newest.Version}}
 }
 
 func (c *cli) writeChecks(checks []upgradeCheck) error {

@@ -33,7 +33,7 @@ func TestProc(t *testing.T) {
 func TestVerbsThatAreNotNeededSaySo(t *testing.T) {
 	s := newShell(t, &fake{})
 	for _, line := range []string{
-		"db init", "db migrate", "--config", "-c", "agent start -p 8002 --clean", "worker", "login", "logout -x",
+		"db init", "db migrate", "--config", "-c", "agent start -p 8002 --clean", "worker start", "login", "logout -x",
 	} {
 		r := s.run(strings.Fields(line)...)
 		if r.code != 0 || r.out != "" || strings.Count(r.err, "\n") != 1 || !strings.Contains(r.err, "nothing to do") {
@@ -73,7 +73,7 @@ func TestMistypedWordsGetTheNearest(t *testing.T) {
 		"publish q data":          "the data is given with -d",
 		"frobnicate":              "see flowcli --help",
 		"add queue -n":            "-n TEXT",
-		"add":                     "it needs one of: argument, plug, privilege, processor, queue, role, secret, sink, socket, user",
+		"add":                     "it needs one of: argument, plug, privilege, processor, queue, role, scheduler, secret, sink, socket, user",
 		"task":                    "it needs one of: cancel, code, logs, result, run, show",
 		"ls calls extra":          "it takes no such argument",
 		"task run x -d 1":         "task run -s x …, or flowcli run x …",
@@ -110,7 +110,7 @@ func TestWhatNodesServe(t *testing.T) {
 	wants(t, s.run("api", "start"), 0, "http://"+s.address+"\n")
 	complains(t, s.run("web"), 2, "serves no pages")
 	s.env = nil
-	for _, verb := range []string{"web", "api", "agent start", "worker"} {
+	for _, verb := range []string{"web", "api", "agent", "worker"} {
 		complains(t, s.run(strings.Fields(verb)...), 5, "start one with `flow-node`")
 	}
 }

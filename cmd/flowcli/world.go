@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/user"
@@ -26,13 +27,15 @@ type world struct {
 	columns  func() int                        // how wide the terminal at out is; 0: it is none
 	told     time.Duration                     // how often people are told what a call that they wait for waits for
 	quotes   bool                              // whoever asks for completions quotes them for a shell
+
+	runNode func(ctx context.Context, flags []string) error
 }
 
 func newWorld() world {
 	return world{
 		called: strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe"),
 		in:     os.Stdin, out: shown(os.Stdout), err: shown(os.Stderr),
-		getenv: os.Getenv, user: systemUser, live: liveNodes, columns: terminalColumns, told: time.Second,
+		getenv: os.Getenv, user: systemUser, live: liveNodes, columns: terminalColumns, told: time.Second, runNode: runNode,
 	}
 }
 

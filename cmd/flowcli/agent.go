@@ -1,0 +1,84 @@
+package main
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// agentFlags are those of pyfi's `agent start` that a node has, too.
+var agentFlags = map[string]string{"-n": "--name", "--name": "--name", "-cp": "--cpus", "--cpus": "--cpus"}
+
+// newAgent starts a node where pyfi starts an agent.
+func newAgent(c *cli) *cobra.Command {
+	cmd := byNodes(c, "agent", "Start a node on this machine, unless one runs", "each node brings its own; start a node with the program `flow-node`")
+	cmd.Example = "flowcli agent start -n agent1 -cp 4"
+	otherwise := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if slices.Contains(args, "--help") {
+			return cmd.Help()
+		}
+		// With the address of a network, a new node would found a second one beside it.
+		if len(args) == 0 || args[0] != "start" || c.api+c.getenv("FLOW_API") != "" {
+			return otherwise(cmd, args)
+		}
+		live, err := c.live()
+		if err != nil {
+			return err
+		}
+		if len(live) > 0 {
+			return c.notNeeded(commandLine(cmd, args), "node "+live[0].Name+" runs here with its agent, at "+live[0].API)
+		}
+		flags, ignored := nodeFlags(args[1:])
+		if slices.Contains(ignored, "-h") || slices.Contains(ignored, "--host") {
+			return messages.Errorf(messages.Invalid, commandLine(cmd, args), "--host", "it starts no node on another machine").WithHint("start flow-node there")
+		}
+		if len(ignored) > 0 {
+			c.notef("without a meaning for a node: %s", strings.Join(ignored, ", "))
+		}
+		return c.runNode(cmd.Context(), flags)
+	}
+	return cmd
+}
+
+// nodeFlags gives a node's flags for an agent's, and the names of those that it has no use for.
+func nodeFlags(args []string) (flags, ignored []string) {
+	for i, arg := range args {
+		name, value, joined := strings.Cut(arg, "=")
+		if !joined && i+1 < len(args) {
+			value = args[i+1]
+		}
+		if flag, known := agentFlags[name]; known {
+			flags = append(flags, flag, value)
+		} else if strings.HasPrefix(name, "-") {
+			ignored = append(ignored, name)
+		}
+	}
+	return flags, ignored
+}
+
+// runNode replaces this process by a node, which so gets its signals and gives its exit code.
+func runNode(ctx context.Context, flags []string) error {
+	self, _ := os.Executable() // without it, PATH is left
+	beside := filepath.Dir(self)
+	for _, program := range []string{filepath.Join(beside, "flow-node"), "flow-node", filepath.Join(beside, "node")} {
+		// A program called node may be Node.js.
+		if help, _ := exec.CommandContext(ctx, program, "--help").CombinedOutput(); !strings.Contains(string(help), "--join") {
+			continue
+		}
+		path, err := exec.LookPath(program)
+		if err != nil {
+			return err
+		}
+		return syscall.Exec(path, append([]string{program}, flags...), os.Environ())
+	}
+	return messages.Errorf(messages.Unavailable, "start a node", "", "there is no flow-node beside this program or in PATH").WithHint("make install puts it there")
+}

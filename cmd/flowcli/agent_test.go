@@ -1,0 +1,22 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/discovery"
+)
+
+func TestAgentStartStartsANodeUnlessOneRuns(t *testing.T) {
+	s := newShell(t, &fake{})
+	s.env = nil
+	r := s.run(strings.Fields("agent start -n one --clean -b redis://x --cpus=4")...)
+	if r.code != 0 || r.out != "node [--name one --cpus 4]\n" || !strings.Contains(r.err, "--clean, -b") {
+		t.Errorf("%+v", r)
+	}
+	complains(t, s.run("agent", "start", "-h", "far"), 2, "another machine")
+	s.live = []discovery.Entry{{Name: "one", API: s.address}}
+	if r := s.run("agent", "start"); r.code != 0 || r.out != "" || !strings.Contains(r.err, "node one runs here") {
+		t.Errorf("%+v", r)
+	}
+}

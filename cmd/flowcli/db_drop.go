@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// dropped are the classes that `db drop` deletes in one step. Secrets follow, since no document has them.
+var dropped = []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, messages.Kind_KIND_SOCKET,
+	messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_QUEUE, messages.Kind_KIND_SCHEDULER}
+
+// newDrop deletes all that people made, for whoever names the network.
+func newDrop(c *cli, name string) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, and cancel their calls", Args: atMostOne,
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	yes := cmd.Flags().Bool("yes", false, "do it, to the network whose name follows")
+	argv.Short(cmd.Flags(), "yes", "y")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !*yes || len(args) == 0 {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would delete all objects but nodes, users and roles, and cancel their calls").
+				WithHint("make a backup, then add --yes NETWORK, with the name that flowcli network shows; to remove one thing, flowcli delete")
+		}
+		net, err := c.connect()
+		if err != nil {
+			return err
+		}
+		info, err := net.Network(cmd.Context())
+		if err != nil {
+			return err
+		}
+		if args[0] != info.Name {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "refused: this network is called %s", info.Name)
+		}
+		return c.dropAll(cmd.Context(), net)
+	}
+	return cmd
+}
+
+func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
+	names := map[string][]string{}
+	for _, kind := range append([]messages.Kind{messages.Kind_KIND_SECRET}, dropped...) {
+		section := thingOf(kind).plural
+		for o, err := range net.All(ctx, kind, "") {
+			if err != nil {
+				return err
+			}
+			if kind != messages.Kind_KIND_SCHEDULER || o.Name != "default" {
+				names[section] = append(names[section], o.Name)
+			}
+		}
+	}
+	secrets := names["secrets"]
+	delete(names, "secrets")
+	text, err := json.Marshal(map[string]any{"remove": names})
+	if err != nil {
+		return err
+	}
+	done, err := net.Apply(ctx, &messages.ComposeRequest{Text: string(text), Force: true})
+	if err != nil {
+		return err
+	}
+	for _, name := range secrets {
+		if _, err := net.Delete(ctx, messages.Kind_KIND_SECRET, name, true); err != nil {
+			return err
+		}
+	}
+	c.notef("deleted %s", counted(int64(len(done.Changes)+len(secrets)), "object"))
+	return nil
+}

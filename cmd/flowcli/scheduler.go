@@ -1,0 +1,51 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+var strategies = []string{"BALANCED", "EFFICIENT"}
+
+var schedulerFields = []field{
+	{path: "scheduler.strategy", long: "strategy", short: "s", form: asChoice, choices: strategies,
+		usage: "BALANCED spreads slots over its nodes, EFFICIENT fills one node after the other (default BALANCED)"},
+}
+
+var schedulerColumns = standard(
+	text("Strategy", func(o *messages.Object) string { return o.GetScheduler().GetStrategy() }),
+	status,
+)
+
+// newScheduler has the commands for schedulers in pyfi's order of words.
+func newScheduler(c *cli) *cobra.Command {
+	t := thingOf(messages.Kind_KIND_SCHEDULER)
+	cmd := listing(c, t, "Manage schedulers: named parts of the network")
+	cmd.AddCommand(calledAs("add", newAddObject(c, t)), calledAs("update", newUpdateObject(c, t)), calledAs("delete", newDeleteObject(c, t)),
+		byNodes(c, "start", "Not needed", "the nodes spread the work themselves; flowcli ls schedules shows what runs at set times"))
+	return cmd
+}
+
+// newWorker is pyfi's word for `ls workers`.
+func newWorker(c *cli) *cobra.Command {
+	cmd := listing(c, thingOf(messages.Kind_KIND_WORKER), "List workers")
+	cmd.AddCommand(byNodes(c, "start", "Not needed", "nodes start as many workers as a processor's concurrency asks for: flowcli update processor -n NAME -w NUMBER"))
+	return cmd
+}
+
+// listing is a verb with the name of a class, which it lists.
+func listing(c *cli, t thing, short string) *cobra.Command {
+	cmd := &cobra.Command{Use: t.name, Short: short, Hidden: true, Args: noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listObjects(cmd.Context(), t, "", 1, 0) }}
+	cmd.AddCommand(calledAs("ls", newLsObjects(c, t)))
+	return cmd
+}
+
+// calledAs gives a command another name, for use below another verb.
+func calledAs(name string, cmd *cobra.Command) *cobra.Command {
+	cmd.Use, cmd.Aliases = name+strings.TrimPrefix(cmd.Use, cmd.Name()), nil
+	return cmd
+}
