@@ -169,15 +169,9 @@ func (b *bench) loseTwo(ctx context.Context) error {
 		return err
 	}
 	b.soon("another node votes in the partition in the place of "+lost[0].Name, killed, votesMoved)
-	// All that are left vote in the meta group: only there do the lost ones still count.
-	for _, n := range lost {
-		if _, err := c.Delete(ctx, messages.Kind_KIND_NODE, n.Name, false); err != nil {
-			return err
-		}
-	}
 	if err := b.ready(ctx); err != nil {
 		return err
 	}
-	fmt.Printf("   both are deleted (flowcli delete node): another one may be lost\n")
+	b.soon("the lost ones vote nowhere, and another node may be lost", killed, votesMoved)
 	return nil
 }

@@ -1,0 +1,183 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/client"
+)
+
+// releases has a folder for each release: the data directories of a node that was stopped and of one that was
+// killed, and what must be found in them. Its file LATEST names the last release, by tag or commit.
+const releases = "../../testdata/releases"
+
+var release = flag.String("release", "", "keep the data of TestReleasedDataOpenWhole in testdata/releases, under this name")
+
+// heldSocket belongs to the processor idle, which is stopped: its calls wait.
+const heldSocket = "held.do_this"
+
+// TestReleasedDataOpenWhole starts today's node on what each release has stored.
+func TestReleasedDataOpenWhole(t *testing.T) {
+	found := []string{releases}
+	switch {
+	case *release != "":
+		storeRelease(t, filepath.Join(releases, *release))
+		succeeds(t, os.WriteFile(filepath.Join(releases, "LATEST"), []byte(*release+"\n"), 0o644))
+	case !testing.Short(): // so that the way to store a release works when it is needed
+		found = append(found, t.TempDir())
+		storeRelease(t, filepath.Join(found[1], "today"))
+	}
+	for _, dir := range found {
+		archives, _ := filepath.Glob(filepath.Join(dir, "*", "*.tar.gz"))
+		if len(archives) == 0 {
+			t.Fatalf("%s has no data", dir)
+		}
+		for _, archive := range archives {
+			t.Run(strings.TrimPrefix(archive, dir+"/"), func(t *testing.T) { opensWhole(t, archive) })
+		}
+	}
+}
+
+func opensWhole(t *testing.T, archive string) {
+	l := releasedNode(t, archive)
+	text, err := os.ReadFile(filepath.Join(filepath.Dir(archive), "expected.json"))
+	succeeds(t, err)
+	want, got := decoded(t, text), l.inventory()
+	for id, call := range want["calls"].(map[string]any) {
+		was, is := call.([]any), got["calls"].(map[string][]any)[id]
+		if is == nil || was[0] != is[0] || was[1] != is[1] || was[2] != nil && !reflect.DeepEqual(was[2], is[2]) {
+			t.Errorf("call %s was %.80v, and is %.80v", id, was, is)
+		}
+	}
+	delete(want, "calls")
+	for kind, names := range want {
+		if fmt.Sprint(names) != fmt.Sprint(got[kind]) {
+			t.Errorf("%s were %v, and are %v", kind, names, got[kind])
+		}
+	}
+	l.cli("proc", "start", "idle") // its code is in the data directory
+	for id, call := range got["calls"].(map[string][]any) {
+		if call[0] == heldSocket && call[1] == "queued" {
+			l.ended(id, "finished")
+		}
+	}
+}
+
+// releasedNode starts a node on the data directory in an archive; "": on an empty one.
+func releasedNode(t *testing.T, archive string) *lab {
+	w := &Network{Bin: bin(t), Dir: t.TempDir()}
+	n, err := w.Add("one", "--cpus", "2")
+	succeeds(t, err)
+	if n.Data = filepath.Join(w.Dir, "data"); archive != "" {
+		execute(t, ".", "tar", "-C", w.Dir, "--no-same-owner", "-xzf", archive)
+	}
+	launch(t, w, n)
+	awaitReady(t, w, 0)
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
+	succeeds(t, err)
+	t.Cleanup(c.Close)
+	return &lab{t: t, w: w, c: c}
+}
+
+// inventory gives the sorted names of each kind, and of each call its socket, state and result.
+func (l *lab) inventory() map[string]any {
+	rows := func(kind string) (all []map[string]any) {
+		for line := range strings.Lines(l.cli("-o", "jsonl", "ls", kind)) {
+			all = append(all, decoded(l.t, []byte(line)))
+		}
+		return all
+	}
+	calls := map[string][]any{}
+	for _, r := range rows("calls") {
+		calls[r["id"].(string)] = []any{r["socket"], r["state"], r["result"]}
+	}
+	all := map[string]any{"calls": calls}
+	for kind := range strings.FieldsSeq("arguments dead gates nodes plugs processors queues schedules sockets tasks") {
+		var names []string
+		for _, r := range rows(kind) {
+			names = append(names, fmt.Sprint(cmp.Or(r["name"], r["socket"], r["id"])))
+		}
+		slices.Sort(names)
+		all[kind] = names
+	}
+	return all
+}
+
+// storeRelease fills a node with calls that have ended in each way or wait, a gate, a schedule and dead letters.
+func storeRelease(t *testing.T, dir string) {
+	l := releasedNode(t, "")
+	var err error
+	l.repository, err = MakeRepository(t.Context(), "../../examples/processors", filepath.Join(l.w.Dir, "repository"))
+	succeeds(t, err)
+	l.cli("add", "queue", "-n", "q", "-t", "direct")
+	l.cli("add", "queue", "-n", "brief", "-t", "direct", "--message-ttl", "1ms")
+	l.processor("p")
+	l.processor("idle")
+	sum := l.socket("p", "add_two")
+	for _, side := range []string{"one", "two"} {
+		l.cli("add", "plug", "-n", side, "-q", "q", "-s", l.socket("p", "emit_"+side), "-t", sum, "--argument", side)
+	}
+	l.socket("p", "say", "--cron", "0 0 29 2 *")
+	l.run("p.emit_one", "9223372036854775809", "finished")
+	l.run(l.socket("p", "large"), "300000", "finished")
+	l.run(l.socket("p", "fail"), "", "failed")
+	l.cli("add", "socket", "-n", heldSocket, "-q", "q", "-pn", "idle", "-t", "do_this")
+	l.cli("add", "socket", "-n", "late", "-q", "brief", "-pn", "idle", "-t", "do_this")
+	l.cli("proc", "stop", "idle")
+	l.run("late", "1", "expired")
+	l.submit(heldSocket, `"Grüße"`)
+	l.cli("task", "cancel", l.submit(heldSocket, "2"))
+
+	text, err := json.MarshalIndent(l.inventory(), "", " ")
+	succeeds(t, err)
+	succeeds(t, os.Mkdir(dir, 0o755)) // what was released is never written again
+	succeeds(t, os.WriteFile(filepath.Join(dir, "expected.json"), text, 0o644))
+	pack := func(name string) {
+		execute(t, ".", "tar", "-czf", filepath.Join(dir, name), "-C", l.w.Dir, "--exclude", "data/workers", "data")
+	}
+	n := l.w.Nodes[0]
+	n.Kill()
+	pack("killed.tar.gz")
+	start(t, n)
+	ready(l)
+	succeeds(t, n.Stop())
+	pack("stopped.tar.gz")
+}
+
+// decoded keeps numbers as they are written.
+func decoded(t *testing.T, text []byte) (object map[string]any) {
+	t.Helper()
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	succeeds(t, d.Decode(&object))
+	return object
+}
+
+// lastRelease gives the directory with the node of the last release: what OLD_BIN names, or a build of its commit.
+func lastRelease(t *testing.T) string {
+	if dir := os.Getenv("OLD_BIN"); dir != "" {
+		return dir
+	}
+	text, err := os.ReadFile(filepath.Join(releases, "LATEST"))
+	succeeds(t, err)
+	name, dir := strings.TrimSpace(string(text)), t.TempDir()
+	if exec.Command("git", "cat-file", "-e", name+"^{commit}").Run() != nil {
+		t.Skipf("SKIPPED: this clone does not have the release %s", name)
+	}
+	execute(t, "../..", "git", "archive", "-o", filepath.Join(dir, "source.tar"), name)
+	execute(t, dir, "tar", "-xf", "source.tar")
+	execute(t, dir, "go", "build", "-ldflags", "-s -w -X github.com/elasticcode/flow/messages.Version="+name, "-o", "bin/", "./cmd/node", "./cmd/flowcli")
+	return filepath.Join(dir, "bin")
+}

@@ -1,0 +1,129 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestRunbooksOfCalls brings about what trouble.md describes, and types its commands.
+func TestRunbooksOfCalls(t *testing.T) {
+	drill(t)
+	l := newLab(t, 1, "--cpus", "2")
+	l.processor("etl")
+	hangs := l.running(l.socket("etl", "hang"), "")
+	waits := l.submit(l.socket("etl", "do_this"), "1")
+	hasWords(t, typeAll(t, l.w, runbook(t, "trouble.md#Calls wait")), "-w lets no more than 1 run")
+	l.ended(waits, "finished")
+	l.cli("task", "cancel", hangs.Id)
+
+	failed := l.run(l.socket("etl", "fail"), "", "failed")
+	execute(t, strings.TrimPrefix(l.repository, "file://"), "sh", "-ec", `cat >> pyfi/processors/sample.py <<END
+def fail(reason=""):
+    return "mended"
+def greedy():
+    held = b"x" * (300 << 20)
+    time.sleep(60)
+END
+git -c user.name=example -c user.email=example@example.invalid commit -qam Mend`)
+	steps := runbook(t, "trouble.md#Calls fail", "ID", failed.Id)
+	hasWords(t, typeAll(t, l.w, steps[:3]), "it was asked to")
+	eventually(t, "the update to be over", func() bool { return !strings.Contains(typeIn(t, l.w, steps[3]), "update") })
+	typeIn(t, l.w, steps[4])
+	eventually(t, "the call to finish", func() bool { return strings.Contains(l.cli("ls", "calls", "-s", "etl.fail"), "finished") })
+
+	hasWords(t, typeAll(t, l.w, runbook(t, "trouble.md#Memory")), "etl@n1")
+	hasWords(t, l.run(l.socket("etl", "greedy"), "", "failed").GetError().String(), "allows 200")
+}
+
+func TestRunbookOfAFullDisk(t *testing.T) {
+	drill(t)
+	w, mount := onSmallDisk(t, "wal")
+	empty := fillDisk(t, mount, 8<<20)
+	steps := runbook(t, "trouble.md#Full disk")
+	eventually(t, "the node to be named", func() bool { return strings.Contains(typeIn(t, w, steps[0]), "short of room") })
+	typeAll(t, w, steps[1:])
+	empty()
+	eventually(t, "calls to be taken", func() bool { return try(t, w, w.Nodes[0].Address(), "", "run", doThis, "x").Code == 0 })
+}
+
+func TestRunbookOfASlowDisk(t *testing.T) {
+	drill(t)
+	if out, err := exec.Command("strace", "-o", os.DevNull, "true").CombinedOutput(); err != nil {
+		t.Skipf("SKIPPED: strace, which slows the disk down: %v %s", err, out)
+	}
+	w, repository := started(t, 3)
+	quickstart(t, w, repository)
+	ledger, end := driven(t, w, 1)
+	slow := leaderOf(t, w)
+	mend, err := new(chaos).inject(slow, "delay_enter=150000")
+	succeeds(t, err)
+	defer mend()
+	steps := runbook(t, "trouble.md#Slow disk", " b", " "+slow.Name)
+	eventually(t, "the disk to be named", func() bool {
+		return strings.Contains(typeIn(t, w, steps[0]+" || true"), "the disk of "+slow.Name+" is slow")
+	})
+	hasWords(t, typeIn(t, w, steps[1]), "it may be stopped")
+	for _, g := range networkOf(t, w.Nodes[0]).Groups {
+		if g.Leader == slow.Name {
+			t.Errorf("the drained node leads group %d", g.Group)
+		}
+	}
+	mend()
+	typeIn(t, w, steps[2])
+	end()
+	succeeds(t, ledger.Check(t.Context(), "TEXT:"))
+}
+
+// TestRunbooksOfAMissingMajority has two nodes stop. Later a disk goes back to that moment, while the only other node
+// that has the calls since then is down.
+func TestRunbooksOfAMissingMajority(t *testing.T) {
+	drill(t)
+	w, repository := started(t, 3)
+	quickstart(t, w, repository)
+	stays, knows, rolled := w.Nodes[0], w.Nodes[1], w.Nodes[2]
+	shows := func(section string, words ...string) {
+		command := runbook(t, "trouble.md#"+section)[0] + " || true" // it fails without a majority
+		eventually(t, section+" to be shown", func() bool {
+			out := typeIn(t, w, command)
+			return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(out, word) })
+		})
+	}
+	succeeds(t, knows.Stop())
+	succeeds(t, rolled.Stop())
+	shows("No leader", "no majority", "n2, n3; if they are lost")
+	execute(t, ".", "cp", "-a", rolled.Data, rolled.Data+".snapshot")
+	start(t, knows, rolled)
+	awaitReady(t, w, 1)
+
+	succeeds(t, stays.Stop())
+	ledger, end := driven(t, w, 2)
+	eventually(t, "calls to be answered", func() bool { return ledger.Len() > 50 })
+	end()
+	KillAll(w.Nodes)
+	succeeds(t, rolled.Wipe())
+	succeeds(t, os.Rename(rolled.Data+".snapshot", rolled.Data))
+	start(t, stays, rolled)
+	shows("Rolled-back disk", "gone back")
+	start(t, knows)
+	awaitReady(t, w, 1)
+	succeeds(t, ledger.Check(t.Context(), "TEXT:"))
+}
+
+func TestRunbookOfCertificates(t *testing.T) {
+	drill(t)
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	w, _ := started(t, 1)
+	n := w.Nodes[0]
+	typeIn(t, w, "flowcli add user ann --role viewer -p only-for-this-test")
+	login := "echo only-for-this-test | " + runbook(t, "trouble.md#Certificates", "10.0.0.1:7460", n.Address(), "authority.pem", filepath.Join(n.Data, "authority.pem"))[0]
+	list := "flowcli --api https://" + n.Address() + " ls queues"
+	hasWords(t, typeAll(t, w, []string{login, "XDG_CONFIG_HOME=" + t.TempDir() + " flowcli network rotate", "! " + list}), "certificate")
+	typeIn(t, w, login)
+	typeIn(t, w, list)
+}
