@@ -37,11 +37,15 @@ func addHealth(paths *paths, config Config) {
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		fmt.Fprintf(w, front, config.Name(), config.Version)
+		who := fmt.Sprintf("node %s (version %s)", config.Name(), config.Version)
+		if guard.IsStranger(r) {
+			who = "a node"
+		}
+		fmt.Fprintf(w, front, who)
 	})
 }
 
-const front = `This is node %s (version %s) of a network that runs durable tasks.
+const front = `This is %s of a network that runs durable tasks.
 
 Its API is spoken as gRPC, Connect, or JSON over HTTP POST, for example:
 

@@ -43,7 +43,7 @@ func openWorld(_ Config, p *place, _ *slog.Logger) (boundary, error) {
 func (Config) isolates(*place) (string, error) { return model.IsolationNone, nil }
 
 // openCode gives code that needs no repository, and workers that need no process.
-func openCode(Config, *place, string, func() bool, *slog.Logger) (code, error) {
+func openCode(Config, *place, string, func() bool, *Node, *slog.Logger) (code, error) {
 	flow := twin.OwnFlow()
 	simulated := twin.Workers{Flow: flow, Note: twin.Note, Vice: twin.OwnVice}
 	start := func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {

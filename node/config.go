@@ -48,6 +48,7 @@ type Config struct {
 	Insecure        bool          // allow a bind that is not loopback, and plain HTTP from there
 	Access          string        // open or closed: who may use the network (docs/operations/security.md); empty: as it is; a new one is closed, unless Insecure
 	Secret          string        // file with the network's secret; empty: the one in the data directory, if there is one
+	TLSCert, TLSKey string        // files with the API's certificate and its key; empty: the network's, if it has a secret
 	LocalTrust      bool          // the user that the node runs as needs no token over loopback
 	Repositories    []string      // patterns of those that code may come from; none: all
 	NoRepositories  []string      // patterns of those that it may not, whatever Repositories says

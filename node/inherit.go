@@ -1,11 +1,15 @@
 package node
 
 import (
+	"cmp"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/access"
+	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
 )
 
@@ -30,4 +34,25 @@ func (c Config) inherits(p *place, trusts func() bool) func(name string, apart b
 func (c Config) hasSecret(p *place) bool {
 	_, err := os.Stat(c.secretPath(p.path))
 	return err == nil
+}
+
+// namedVariable finds what may be a variable in a function's text: "NAME", 'NAME', $NAME, ${NAME} and env.NAME.
+var namedVariable = regexp.MustCompile(`(?:["'$]|\$\{|env\.)([A-Za-z]\w*)`)
+
+// withheld gives the variables of this node that functions name, and would not inherit on a closed network.
+func (c Config) withheld(view kv.View) (notes []*messages.ClosingNote) {
+	inherits := c.inherits(nil, nil)
+	for _, o := range model.Processors(view) {
+		tasks, _ := model.List(view, messages.Kind_KIND_TASK, model.Filter{Processor: o.Id}, "", messages.MaxPageRows)
+		for _, task := range tasks {
+			for _, found := range namedVariable.FindAllStringSubmatch(cmp.Or(task.GetTask().Code, task.GetTask().Source), -1) {
+				name := found[1]
+				secret := slices.ContainsFunc(o.GetProcessor().Secrets, func(text string) bool { return strings.HasPrefix(text, name+"=") })
+				if _, set := os.LookupEnv(name); set && !secret && !inherits(name, true) && !strings.HasPrefix(name, "FLOW_") {
+					notes = append(notes, &messages.ClosingNote{Processor: o.Name, What: name})
+				}
+			}
+		}
+	}
+	return notes
 }

@@ -20,8 +20,12 @@ const shortestMasked = 8
 type mask struct{ replace *strings.Replacer }
 
 // maskOf masks the values of a processor's secrets; nil: there is nothing to mask.
-func maskOf(variables map[string]string) *mask {
-	values := slices.DeleteFunc(slices.Collect(maps.Values(variables)), func(value string) bool { return len(value) < shortestMasked })
+func maskOf(secrets ...map[string]string) *mask {
+	var values []string
+	for _, some := range secrets {
+		values = slices.AppendSeq(values, maps.Values(some))
+	}
+	values = slices.DeleteFunc(values, func(value string) bool { return len(value) < shortestMasked })
 	if len(values) == 0 {
 		return nil
 	}

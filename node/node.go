@@ -36,11 +36,12 @@ type Node struct {
 	isolation string      // what the node does about functions that are to be kept apart, as the model has it
 	apart     atomic.Bool // the network keeps code apart from the nodes that is not from an admin, as this node's model has it
 
-	identity *trust.Identity    // that follows from the network's secret; nil: it has none
-	keys     *trust.Keys        // of secrets
-	also     []*trust.Authority // accepted from the start, since the secret was being changed when the node ended
-	stepping sync.Mutex
-	rotating sync.Mutex // held while this node changes the network's secret
+	identity    *trust.Identity       // that follows from the network's secret; nil: it has none
+	certificate *trust.OwnCertificate // nil: the operator has brought none
+	keys        *trust.Keys           // of secrets
+	also        []*trust.Authority    // accepted from the start, since the secret was being changed when the node ended
+	stepping    sync.Mutex
+	rotating    sync.Mutex // held while this node changes the network's secret
 
 	peers     *peer.Transport
 	copies    raft.StreamLayer // where others ask for copies of groups
@@ -223,12 +224,16 @@ func (n *Node) openNetwork(c *closers) (err error) {
 
 // openWork opens what runs code: sources, workers, actors.
 func (n *Node) openWork(c *closers) (err error) {
-	if n.code, err = openCode(n.config, n.place, n.isolation, n.trusts, n.log); err != nil {
+	if n.code, err = openCode(n.config, n.place, n.isolation, n.trusts, n, n.log); err != nil {
 		return err
 	}
 	c.add("workers", func(context.Context) error { return n.code.close() })
 	n.code.workers.variables, n.code.source = n.variables, sealedSource{n.code.source, n.Unseal}
 	n.api = n.newAPI()
+	if n.identity != nil {
+		n.code.workers.token = n.api.Guard().WorkerToken
+	}
+	everyone{n}.serve()
 	n.system = actors.NewSystem(n.self.Node, link{n.peers}, n.log)
 	n.tellTraces(c)
 	c.add("actors", func(context.Context) error { n.system.Stop(); return nil })

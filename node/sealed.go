@@ -30,7 +30,7 @@ func (s sealedSource) Prepare(ctx context.Context, p *messages.Processor, progre
 		return messages.Environment{}, err
 	}
 	e, err := s.codeSource.Prepare(ctx, opened, progress)
-	e.Secrets = p.Secrets
+	e.Secrets, e.SecretFiles = p.Secrets, p.SecretFiles
 	return e, err
 }
 
@@ -47,4 +47,9 @@ func (s sealedSource) open(ctx context.Context, p *messages.Processor) (*message
 	p = proto.CloneOf(p)
 	p.Gitrepo = model.WithCredentials(rest, string(credentials))
 	return p, nil
+}
+
+// Repositories gives where code may come from, as this node's model has it.
+func (n *Node) Repositories(context.Context) ([]*messages.Repository, error) {
+	return see(n, model.Repositories)
 }

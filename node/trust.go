@@ -63,7 +63,7 @@ func (c Config) mayHaveSecret() bool {
 // foundsClosed says whether a new network that the node founds is closed without anybody having said so.
 // network is the one that the node belongs to.
 func (c Config) foundsClosed(network string) bool {
-	return c.founds(network) && c.trustsLocal() && (c.Expect == 0 || loopback(c.Bind))
+	return c.founds(network) && (c.Expect == 0 || loopback(c.Bind))
 }
 
 // founds says whether the node may found a network of which nobody has said whether it is open.
@@ -72,8 +72,7 @@ func (c Config) founds(network string) bool {
 	return err == nil && level >= messages.LevelAccess && network == "" && c.Access == "" && !c.Insecure && (len(c.Join) == 0 || c.Expect > 0 && c.invite() == "")
 }
 
-// trustsLocal says whether the user that the node runs as needs no token on this machine. Without that nobody could add the first
-// user of a closed network.
+// trustsLocal says whether the user that the node runs as needs no token on this machine.
 func (c Config) trustsLocal() bool { return c.LocalTrust && len(c.Hosts) == 0 }
 
 // makeSecret gives the closed network that the node is about to found its secret, so that others find it from
@@ -85,10 +84,6 @@ func (c Config) makeSecret(data, network, runtime string) error {
 	live, err := discovery.Live(runtime)
 	if err != nil || c.Data == "" && c.Expect == 0 && slices.ContainsFunc(live, func(e discovery.Entry) bool { return e.Slot != discovery.NoSlot }) {
 		return err // it joins them
-	}
-	if !c.trustsLocal() {
-		return messages.Errorf(messages.Invalid, "found a network", "", "a new network is closed, and with --host or --local-trust=false nobody could add its first user").
-			WithHint("start it once without these, add somebody with `flowcli add user -n NAME --role admin`, and start it with them again; or found an open network with --access open")
 	}
 	if !c.foundsClosed(network) || c.Secret != "" {
 		return nil
@@ -153,6 +148,9 @@ func (c Config) joins() (out []string) {
 
 // openTrust finds the secret of the network, if it has one, and what follows from it.
 func (n *Node) openTrust() error {
+	if err := n.openCertificate(); err != nil {
+		return err
+	}
 	secret, err := n.findSecret()
 	if err != nil {
 		return err
@@ -268,6 +266,9 @@ func (n *Node) gossipKey() ([]byte, error) {
 
 // front lets clients of other machines speak TLS, if the network has a secret.
 func (n *Node) front(l net.Listener) net.Listener {
+	if n.certificate != nil {
+		return trust.Front(l, n.certificate.Serve(n.identity), n.config.Insecure)
+	}
 	if n.identity == nil {
 		return l
 	}
@@ -284,7 +285,7 @@ func (n *Node) url() string {
 
 // access is what the API is told of who may do what.
 func (n *Node) access() api.Access {
-	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Seal: n.Seal}
+	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Seal: n.Seal, Nodes: everyone{n}, LoginAt: n.loginAt}
 	if n.config.trustsLocal() {
 		a.Founder = systemUser()
 	}
@@ -323,11 +324,17 @@ func (n *Node) wantedAccess() string {
 // say so only when it knows users: should the node end before, it goes on from here.
 func (n *Node) closeNew() error {
 	c := n.config
-	if n.identity == nil || n.level < messages.LevelAccess || c.Access != model.Closed && (c.Access != "" || c.Insecure || !c.trustsLocal()) {
+	if n.identity == nil || n.level < messages.LevelAccess || c.Access != model.Closed && (c.Access != "" || c.Insecure) {
 		if c.Access == "" && !c.Insecure && c.Expect > 0 {
 			n.say("the network is open to whoever reaches it; docs/operations/security.md says how to found a closed one")
 		}
 		return nil
+	}
+	if !c.trustsLocal() {
+		n.say("everybody shows a token here; the first admin gets one with: flow-node token --data %s", n.place.path)
+	}
+	if !loopback(c.Bind) {
+		n.say("other machines join with what this prints: flowcli node invite")
 	}
 	return n.place.directory.SetClosing(true)
 }
@@ -384,6 +391,11 @@ func (n *Node) proposeWanted(ctx context.Context) {
 
 // proposeAccess makes the network open or closed. apart: it also keeps code apart from the nodes that is not from an admin.
 func (n *Node) proposeAccess(ctx context.Context, network, access string, apart bool) error {
+	if access == model.Closed && !n.place.directory.Identity().Closing {
+		if err := n.api.Guard().PrepareClosing(ctx); err != nil {
+			return err
+		}
+	}
 	fields := []string{"network.access"}
 	if apart {
 		fields = append(fields, "network.apart")

@@ -1,37 +1,34 @@
 package node
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/discovery"
-	"github.com/elasticcode/flow/messages"
 )
 
-// TestANewNetworkIsClosedOrItsNodeSaysWhatToType, unless somebody has said that it is open.
-func TestANewNetworkIsClosedOrItsNodeSaysWhatToType(t *testing.T) {
+// TestANewNetworkIsClosed, unless somebody has said that it is open.
+func TestANewNetworkIsClosed(t *testing.T) {
 	for name, c := range map[string]struct {
 		Config
-		secret, refused bool
+		secret bool
 	}{
-		"alone":                   {Config{LocalTrust: true}, true, false},
-		"by another name":         {Config{LocalTrust: true, Hosts: []string{"flow.example.com"}}, false, true},
-		"trusting nobody":         {Config{}, false, true},
-		"trusting nobody, open":   {Config{Access: "open"}, false, false},
-		"insecure":                {Config{Insecure: true}, false, false},
-		"joining one":             {Config{Join: []string{"127.0.0.1:7462"}}, false, false},
-		"together":                {Config{LocalTrust: true, Join: []string{"127.0.0.1:7462"}, Expect: 3}, true, false},
-		"together, named":         {Config{Join: []string{"127.0.0.1:7462"}, Expect: 3, Secret: "file"}, false, true},
-		"together, with a secret": {Config{LocalTrust: true, Join: []string{"127.0.0.1:7462"}, Expect: 3, Secret: "file"}, false, false},
+		"alone":                   {Config{LocalTrust: true}, true},
+		"by another name":         {Config{LocalTrust: true, Hosts: []string{"flow.example.com"}}, true},
+		"trusting nobody":         {Config{}, true},
+		"trusting nobody, open":   {Config{Access: "open"}, false},
+		"insecure":                {Config{Insecure: true}, false},
+		"joining one":             {Config{Join: []string{"127.0.0.1:7462"}}, false},
+		"together":                {Config{LocalTrust: true, Join: []string{"127.0.0.1:7462"}, Expect: 3}, true},
+		"together, named":         {Config{Join: []string{"127.0.0.1:7462"}, Expect: 3, Secret: "file"}, false},
+		"together, with a secret": {Config{LocalTrust: true, Join: []string{"127.0.0.1:7462"}, Expect: 3, Secret: "file"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.Data, c.Bind = t.TempDir(), "127.0.0.1"
 			err := c.makeSecret(c.Data, "", t.TempDir())
-			if refused := errors.Is(err, messages.Invalid) && strings.Contains(err.Error(), "--role admin"); refused != c.refused || !refused && err != nil {
+			if err != nil {
 				t.Errorf("refused: %v", err)
 			}
 			if _, err := os.Stat(filepath.Join(c.Data, trust.SecretFile)); (err == nil) != c.secret {

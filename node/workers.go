@@ -32,18 +32,38 @@ type workers struct {
 	alive *atomic.Int64 // processes that were started and have not ended
 	// variables gives the values of a processor's secrets, by the variables that functions find them in.
 	variables func(ctx context.Context, secrets []string) (map[string]string, error)
+	// token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
+	token func(processor, shared string) (token string, end func())
+}
+
+// equip gives a worker that is about to start its secrets and its token. end takes the token back.
+func (w workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
+	if w.variables == nil {
+		return func() {}, nil
+	}
+	if env.Variables, err = w.variables(ctx, env.Secrets); err != nil {
+		return nil, err
+	}
+	if env.Files, err = w.variables(ctx, env.SecretFiles); err != nil || w.token == nil {
+		return func() {}, err
+	}
+	shared := ""
+	if env.Sharing != nil {
+		shared = env.Sharing.Code
+	}
+	env.Variables["FLOW_TOKEN"], end = w.token(env.Processor, shared)
+	env.Closed = true
+	return end, nil
 }
 
 func newWorkers(start startWorker) workers { return workers{start: start, alive: new(atomic.Int64)} }
 
 func (w workers) Start(ctx context.Context, env messages.Environment, events func(...actors.Event)) (actors.Worker, error) {
-	if len(env.Secrets) > 0 {
-		var err error
-		if env.Variables, err = w.variables(ctx, env.Secrets); err != nil {
-			return nil, err
-		}
+	end, err := w.equip(ctx, &env)
+	if err != nil {
+		return nil, err
 	}
-	masked := maskOf(env.Variables)
+	masked := maskOf(env.Variables, env.Files)
 	w.alive.Add(1)
 	p, err := w.start(ctx, env, func(some ...worker.Event) {
 		all := make([]actors.Event, len(some))
@@ -51,12 +71,14 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 			all[i] = eventOf(masked.event(e))
 			if _, ended := e.(worker.Exited); ended {
 				w.alive.Add(-1)
+				end()
 			}
 		}
 		events(all...)
 	})
 	if err != nil {
 		w.alive.Add(-1)
+		end()
 		return nil, err
 	}
 	return workerProcess{p, masked}, nil

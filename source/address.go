@@ -18,6 +18,10 @@ type address struct {
 	shown   string // without
 	path    string // of a repository on this machine; empty otherwise
 	secrets []string
+
+	lent     bool                // the credentials in url are the list's, and are for this repository alone
+	deploy   *deployKey          // nil: over ssh, the keys of the node's user are offered
+	redirect func(address) error // says whether a fetch may go on to another address; nil: to any
 }
 
 // scpLike is git's short form of an ssh address: user@host:path.
@@ -172,7 +176,11 @@ func (a address) ssh() (host, port, path string) {
 // key names the address's mirror. Credentials are part of it: who has none
 // must not read, from this node's mirror, what another's let it fetch.
 func (a address) key() string {
-	sum := sha256.Sum256([]byte(a.url))
+	text := a.url
+	if a.deploy != nil {
+		text += " " + a.deploy.String()
+	}
+	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:12])
 }
 

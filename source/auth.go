@@ -24,6 +24,10 @@ func (a address) auth() (transport.AuthMethod, error) {
 		return nil, err
 	}
 	user := cmp.Or(endpoint.User, ssh_config.Get(endpoint.Host, "User"), gitssh.DefaultUsername)
+	if a.deploy != nil {
+		a.deploy.user = user
+		return a.deploy, nil
+	}
 	return &sshKeys{user: user, host: endpoint.Host}, nil
 }
 

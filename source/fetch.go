@@ -32,7 +32,7 @@ func (m *mirror) fetch(ctx context.Context, r *git.Remote, auth transport.AuthMe
 	}
 	// The git program keeps files of any size out of memory. Where there is none, or it gets on
 	// worse than the library, which needs none, the library fetches, and says what is wrong.
-	if m.git != "" && m.fetchWithProgram(ctx) == nil {
+	if m.git != "" && m.address.deploy == nil && m.fetchWithProgram(ctx) == nil {
 		m.repack(ctx)
 		return m.open()
 	}
@@ -104,7 +104,7 @@ func (m *mirror) remote() []string {
 // can connect, and how, is in the settings of the user's ssh.
 func (m *mirror) list(ctx context.Context, r *git.Remote, auth transport.AuthMethod) ([]*plumbing.Reference, error) {
 	var failed error
-	if m.git != "" && m.address.isSSH() {
+	if m.git != "" && m.address.deploy == nil && m.address.isSSH() {
 		var out string
 		if out, failed = m.runGit(ctx, m.remote(), "ls-remote", "--symref", "flow"); failed == nil {
 			return listed(out), nil
@@ -160,6 +160,9 @@ const maxGitSays = 2000
 
 func (m *mirror) runGit(ctx context.Context, env []string, args ...string) (string, error) {
 	settings := []string{"--git-dir=" + m.dir, "-c", "gc.auto=0", "-c", "fetch.unpackLimit=1", "-c", "maintenance.auto=false", "-c", "pack.threads=1", "-c", fmt.Sprint("core.bigFileThreshold=", largeFile)}
+	if m.address.redirect != nil { // git would ask nobody: it fails, and the library follows
+		settings = append(settings, "-c", "http.followRedirects=false")
+	}
 	cmd := exec.CommandContext(ctx, m.git, append(settings, args...)...)
 	ownGroup(cmd)
 	underLock(cmd, m.lock)

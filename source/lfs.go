@@ -203,6 +203,9 @@ func (l lfs) server(ctx context.Context) (lfsAction, error) {
 		u.User = nil
 		return lfsAction{Href: strings.TrimSuffix(u.String(), ".git") + ".git/info/lfs"}, nil
 	}
+	if l.address.deploy != nil { // the ssh program would offer the keys of the node's user instead
+		return lfsAction{}, errors.New("they are not fetched with a deploy key: use the repository's https:// address and a token")
+	}
 	host, port, path := l.address.ssh()
 	args := []string{"-o", "BatchMode=yes"}
 	if port != "" {

@@ -40,11 +40,8 @@ const defaultReference = plumbing.ReferenceName("refs/flow/default")
 
 // withMirror calls f with a repository's mirror, locked.
 func (s *Source) withMirror(ctx context.Context, repository string, f func(*mirror) error) error {
-	a, err := parseAddress(repository)
+	a, err := s.admitted(ctx, repository)
 	if err != nil {
-		return err
-	}
-	if err := s.rules.admit(a); err != nil {
 		return err
 	}
 	hold, err := s.locks.lock(ctx, "mirror-"+a.key())
@@ -101,6 +98,7 @@ func (m *mirror) update(ctx context.Context) error {
 	if err != nil {
 		return m.failure(err)
 	}
+	ctx = context.WithValue(ctx, redirectKey{}, m.address.redirect)
 	// The remote is never written to the mirror's configuration: it holds credentials.
 	r := git.NewRemote(m.store, &config.RemoteConfig{Name: "origin", URLs: []string{m.address.url}})
 	refs, err := m.list(ctx, r, auth)
@@ -181,7 +179,11 @@ func pathHint(err error) string {
 func (m *mirror) failure(err error) error {
 	kind, hint := messages.Unavailable, ""
 	var odd *plumbing.UnexpectedError
+	var refusal *messages.Error
 	switch {
+	case errors.As(err, &refusal) && errors.Is(err, messages.Denied):
+		kind, hint = messages.Denied, refusal.Hint
+		err = fmt.Errorf("it redirects to %s: %s", refusal.Subject, refusal.Reason)
 	case errors.As(err, &odd) && errors.Is(odd.Err, plumbing.ErrReferenceNotFound):
 		kind, hint = messages.Invalid, "check out a branch in it"
 		err = errors.New("its HEAD is detached, at a commit that is the tip of no branch")
@@ -191,6 +193,9 @@ func (m *mirror) failure(err error) error {
 		kind, hint = messages.Invalid, "commit something to it first"
 	case errors.Is(err, transport.ErrAuthenticationRequired), errors.Is(err, transport.ErrAuthorizationFailed):
 		kind, hint = messages.Denied, "give credentials in the address, https://NAME:TOKEN@HOST/PATH; they are never shown"
+		if m.address.lent {
+			hint = "the host refuses the secret that flowcli ls repositories names for it: flowcli update secret NAME"
+		}
 	}
 	// What git-upload-pack calls a folder of somebody else: it names the one that it would have to trust.
 	if _, folder, odd := strings.Cut(err.Error(), "dubious ownership in repository at '"); odd {

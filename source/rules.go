@@ -17,30 +17,38 @@ import (
 // the host, the port that is meant anyway, user and password, // and /./ and %73 in the path, .git at its end.
 // What is refused is refused in every way that leads there, https and ssh, and whatever its capitals: many hosts
 // do not tell them apart. What is admitted is admitted as it is written.
-type rules struct{ allow, deny []string }
+type rules struct {
+	allow, deny []string
+	of          string // whose they are; empty: the node's
+}
 
 // origin is where a repository is, in the one form.
 type origin struct{ scheme, name string }
 
 func (p origin) String() string { return p.scheme + "://" + p.name }
 
+// allows says whether a pattern admits a repository.
+func (p origin) allows(at origin) bool {
+	return p.scheme == "" && matches("", p.name, at.name) || matches("", p.String(), at.String())
+}
+
 // admit says whether code may come from an address.
 func (r rules) admit(a address) error {
-	at := originOf(a)
+	at, of := originOf(a), cmp.Or(r.of, "node")
 	for _, pattern := range r.deny {
 		p := originOfPattern(pattern)
 		if matches("(?i)", p.name, at.name) || matches("(?i)", p.String(), at.String()) {
-			return messages.Errorf(messages.Denied, "read repository", a.shown, "repositories like %s are refused on this node", redact(pattern))
+			return messages.Errorf(messages.Denied, "read repository", a.shown, "repositories like %s are refused on this %s", redact(pattern), of).
+				WithHint("take the code from another; flowcli ls repositories shows the network's list")
 		}
 	}
 	for _, pattern := range r.allow {
-		p := originOfPattern(pattern)
-		if p.scheme == "" && matches("", p.name, at.name) || matches("", p.String(), at.String()) {
+		if originOfPattern(pattern).allows(at) {
 			return nil
 		}
 	}
 	if len(r.allow) > 0 {
-		return messages.Errorf(messages.Denied, "read repository", a.shown, "it is not among the repositories that this node admits").
+		return messages.Errorf(messages.Denied, "read repository", a.shown, "it is not among the repositories that this %s admits", of).
 			WithHint("those are: %s", redact(strings.Join(r.allow, ", ")))
 	}
 	return nil

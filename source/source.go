@@ -19,6 +19,7 @@ type Config struct {
 	Python string   // interpreter for processors that name none; empty: python3
 	Allow  []string // patterns of repositories that are admitted; none: all
 	Deny   []string // patterns of repositories that are refused, whatever Allow says
+	Listed Listed   // nil: the network says nothing of repositories
 
 	// Inherit says which variables of the node's environment builds get, which run code of packages; nil: all
 	// but the node's own settings.
@@ -52,6 +53,7 @@ func (c *Config) defaults() {
 type Source struct {
 	config       Config
 	rules        rules
+	limited      bool // it reads for somebody who may not use the files and keys of the node's user
 	locks        *locks
 	interpreters *interpreters
 	git          string        // the git program; empty: there is none
@@ -68,6 +70,7 @@ func New(config Config) (*Source, error) {
 		return nil, fmt.Errorf("make source: no directory")
 	}
 	config.defaults()
+	watchRedirects()
 	dir, err := filepath.Abs(config.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("make source: %w", err)
@@ -98,8 +101,12 @@ func (s *Source) Resolve(ctx context.Context, p *messages.Processor) (string, er
 }
 
 // Inspect gives the commit that a processor names and the public functions of
-// its module there. It reads the module's syntax tree and runs no user code.
+// its module there. It reads the module's syntax tree and runs no user code. For a
+// processor that is apart, it reads no path and nothing over ssh unless a pattern allows it.
 func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []*messages.Function, error) {
+	if p.GetApart() {
+		s = s.limit()
+	}
 	var commit string
 	var found module
 	var text []byte
@@ -146,7 +153,7 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 	if progress == nil {
 		progress = func(string) {}
 	}
-	c, err := s.checkout(ctx, p, progress)
+	c, err := s.forSubmodules(ctx, p).checkout(ctx, p, progress)
 	if err != nil {
 		return messages.Environment{}, err
 	}

@@ -100,6 +100,9 @@ func (s *Source) checkOutSubmodules(ctx context.Context, parent address, parts [
 // path is then another one on the same host. Over the network, nobody names the
 // folders of this machine, as with git (protocol.file.allow).
 func (a address) relative(text string) (string, error) {
+	if a.lent {
+		a.url = a.shown
+	}
 	if strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") {
 		base, join := a.url, "/"
 		for {

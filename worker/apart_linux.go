@@ -212,6 +212,7 @@ func within(path, dir string) bool { return strings.HasPrefix(path, dir+string(f
 
 // become gives up all that the node may do.
 func (a Apart) become() error {
+	restrain(os.Getpid())
 	if a.Space && a.Root {
 		return nil // it may do what the node may
 	}

@@ -116,6 +116,9 @@ func (p *Process) spawn(ctx context.Context, env messages.Environment) (report *
 	if err != nil {
 		return nil, err
 	}
+	if env.Variables, err = p.writeSecrets(env); err != nil {
+		return nil, fmt.Errorf("write its secret files: %w", err)
+	}
 	if p.watchdog, err = p.command(env, &s); err != nil {
 		return nil, err
 	}
@@ -128,6 +131,9 @@ func (p *Process) spawn(ctx context.Context, env messages.Environment) (report *
 	s.closeWatchdogs()
 	if report, err = p.started(ctx, &s); err == nil {
 		err = p.groups.bound(p.mark.group())
+	}
+	if err == nil && env.Closed {
+		restrain(p.pid)
 	}
 	if err == nil {
 		err = p.connect(env, &s)

@@ -56,6 +56,7 @@ var sections = []section{
 		{name: "requirements", field: "processor.requirements"},
 		{name: "python", field: "processor.python"},
 		{name: "secrets", field: "processor.secrets", form: asList},
+		{name: "secret_files", field: "processor.secret_files", form: asList},
 		{name: "concurrency", field: "processor.concurrency", form: asNumber, usual: "1"},
 		{name: "min", field: "processor.min_slots", form: asNumber, usual: "0"},
 		{name: "weight", field: "processor.weight", form: asNumber},

@@ -28,9 +28,13 @@ func (g *Guard) catchUp(ctx context.Context) {
 		return
 	}
 	upTo := g.looks.came.Load()
-	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookLimit)
+	_ = g.Latest(context.WithoutCancel(ctx)) // a node that is cut off goes on with what it knows, for all who waited
+	g.looks.seen = upTo
+}
+
+// Latest waits a short time for this node to have what was acknowledged before: from then on it decides by that.
+func (g *Guard) Latest(ctx context.Context) error {
+	bounded, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	if g.config.Latest(bounded) == nil {
-		g.looks.seen = upTo
-	}
+	return g.config.Latest(bounded)
 }

@@ -121,6 +121,7 @@ func (g *Guard) allowCode(ctx context.Context, who *identity, need access.Need) 
 // LendsKeys says whether the node reads a repository with its own user's files and keys for whoever asks: for admins, and
 // for those who may see the code of a processor that comes from there already.
 func (g *Guard) LendsKeys(ctx context.Context, repository string) (ok bool) {
+	g.catchUp(ctx) // for the list of repositories, too, which the node reads next
 	who := g.restricted(ctx)
 	if who == nil {
 		return true

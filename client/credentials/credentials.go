@@ -20,6 +20,8 @@ type Login struct {
 	Token     string   `json:"token"`
 	Given     string   `json:"given,omitempty"`     // as they were typed, with commas between them; empty: an earlier release kept it
 	Authority string   `json:"authority,omitempty"` // PEM: who signs the nodes' certificates; empty: it has no TLS, or the machine knows
+	Listeners []int    `json:"listeners,omitempty"` // uids that had the nodes' ports on this machine; none: the nodes are elsewhere
+	From      string   `json:"-"`                   // where Find found the token, for people
 }
 
 // Path is where logins are kept: $XDG_CONFIG_HOME/elasticflow/credentials.
@@ -36,14 +38,14 @@ func Path(getenv func(string) string) (string, error) {
 // Find gives what to show to a node, from the first of these that says it: FLOW_TOKEN,
 // FLOW_TOKEN_FILE, the logins. found is false when there is nothing to show.
 func Find(getenv func(string) string, addresses []string) (l Login, found bool, err error) {
-	if token := strings.TrimSpace(getenv("FLOW_TOKEN")); token != "" {
-		l.Token = token
+	if token := strings.TrimSpace(getenv("FLOW_TOKEN")); token != "" && isFor(token, getenv, addresses) {
+		l.Token, l.From = token, "FLOW_TOKEN"
 	} else if file := getenv("FLOW_TOKEN_FILE"); file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return l, false, fmt.Errorf("read the token that FLOW_TOKEN_FILE names: %w", err)
 		}
-		l.Token = strings.TrimSpace(string(text))
+		l.Token, l.From = strings.TrimSpace(string(text)), "FLOW_TOKEN_FILE ("+file+")"
 	}
 	logins, err := read(getenv)
 	if err != nil {
@@ -52,12 +54,23 @@ func Find(getenv func(string) string, addresses []string) (l Login, found bool, 
 	for _, known := range logins {
 		if slices.ContainsFunc(addresses, func(a string) bool { return slices.Contains(known.Addresses, Host(a)) }) {
 			if l.Token != "" {
-				known.Token, known.User = l.Token, ""
+				known.Token, known.User, known.From = l.Token, "", l.From
+				return known, true, nil
 			}
+			if err := known.checkPort(addresses); err != nil {
+				return l, false, err
+			}
+			known.From, _ = Path(getenv) // it was read from there
 			return known, true, nil
 		}
 	}
 	return l, l.Token != "", nil
+}
+
+// isFor says whether a token is to be shown at some addresses. The one that a node gives to a function is good at that node
+// alone: elsewhere the function asks as if it had none.
+func isFor(token string, getenv func(string) string, addresses []string) bool {
+	return !strings.HasPrefix(token, "flow_worker_") || len(addresses) == 1 && Host(addresses[0]) == Host(getenv("FLOW_API"))
 }
 
 // Last gives the addresses, as they were typed, at which somebody logged in last; "": nobody did.

@@ -104,7 +104,7 @@ func ReadInvite(text string) (Invite, error) {
 func (i Invite) Join(ctx context.Context) (*Secret, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, VerifyConnection: i.known}}}
+	client := i.client()
 	defer client.CloseIdleConnections()
 	var failed []error
 	for _, address := range i.Addresses {
@@ -115,6 +115,11 @@ func (i Invite) Join(ctx context.Context) (*Secret, error) {
 		failed = append(failed, fmt.Errorf("%s: %w", address, err))
 	}
 	return nil, fmt.Errorf("join by the invite: %w", errors.Join(failed...))
+}
+
+// client speaks to nodes of the invite's network, and to nobody else.
+func (i Invite) client() *http.Client {
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, ServerName: networkName, InsecureSkipVerify: true, VerifyConnection: i.known}}}
 }
 
 // known says whether the other end has a certificate of the authority that the invite names.

@@ -4,6 +4,8 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
+	"net/http"
 	"time"
 )
 
@@ -27,3 +29,11 @@ func (i Invites) Proves(now time.Time, user string, proof []byte) bool {
 	made := time.Unix(int64(binary.BigEndian.Uint64(proof)), 0)
 	return now.Sub(made).Abs() <= proofLife && hmac.Equal(proof, i.identity.Authority().secret.Proof(made, user))
 }
+
+// Client speaks HTTPS to nodes that have this authority, and to nobody else.
+func (a *Authority) Client() *http.Client {
+	return Invite{authority: fingerprint(a.certificate)}.client()
+}
+
+// Hash is what people know the authority by when they log in: the beginning of its key's SHA-256.
+func (a *Authority) Hash() string { return hex.EncodeToString(fingerprint(a.certificate)) }

@@ -35,7 +35,7 @@ adding one says what to do instead.`)
 			add.AddCommand(newAddObject(c, t))
 		}
 	}
-	add.AddCommand(newPrivilege(c, "add"))
+	add.AddCommand(newPrivilege(c, "add"), newAddRepository(c))
 	return add
 }
 
@@ -63,7 +63,10 @@ func newAddObject(c *cli, t thing) *cobra.Command {
 				c.notef("user %s gets no password, and can use the network with tokens alone: flowcli token add -u %[1]s", object.Name)
 			}
 		}
-		return c.create(cmd.Context(), object)
+		if err = c.create(cmd.Context(), object); err == nil && object.GetUser().GetPassword() != "" {
+			c.tellLogin(cmd.Context(), object.Name)
+		}
+		return err
 	}
 	return cmd
 }

@@ -39,6 +39,9 @@ func newCan(c *cli) *cobra.Command {
 			err = c.write(document.Object{{Name: "allowed", Value: answer.Allowed}, {Name: "why", Value: answer.Why}})
 		} else {
 			_, err = fmt.Fprintf(c.out, "%s: %s\n", word, answer.Why)
+			if answer.Hint != "" {
+				c.notef("%s", answer.Hint)
+			}
 		}
 		if err == nil && !answer.Allowed {
 			return mayNot{}

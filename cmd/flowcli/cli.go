@@ -31,6 +31,7 @@ type cli struct {
 	unused   unusedFlags
 
 	authority string // who signs the certificates of the nodes, in PEM; empty: as it was kept by login
+	tokenFrom string // where the token was found that is shown; empty: none is
 
 	network *client.Client
 	asked   string   // of the networks on this machine; empty: none yet
@@ -84,6 +85,7 @@ func (c *cli) connect() (*client.Client, error) {
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, "find the token", "", "%v", err)
 	}
+	c.tokenFrom = kept.From
 	c.network, err = client.New(client.Options{
 		Addresses: addresses, Discover: c.nobodyAnswers(addresses),
 		User: c.owner(), Token: cmp.Or(kept.Token, client.NoToken), Authority: cmp.Or(c.authority, kept.Authority), Connections: 1, Patience: c.patience, Reach: reach,

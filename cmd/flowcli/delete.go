@@ -26,7 +26,7 @@ deleting one says what to do instead.`)
 		remove.AddCommand(newDeleteObject(c, t))
 	}
 	remove.Aliases = []string{"rm"}
-	remove.AddCommand(newPrivilege(c, "delete"))
+	remove.AddCommand(newPrivilege(c, "delete"), newDeleteRepository(c))
 	return remove
 }
 

@@ -90,6 +90,9 @@ func (c *cli) fail(err error) int {
 		return exitCode(err)
 	}
 	reason, hint := sentence(err)
+	if c.tokenFrom != "" && errors.Is(err, messages.Denied) && strings.Contains(reason, "the token") {
+		reason += "; it comes from " + c.tokenFrom
+	}
 	fmt.Fprintf(c.err, "%s %s\n", c.paint(c.err, red, "Error:"), reason)
 	if hint != "" {
 		fmt.Fprintf(c.err, "%s %s\n", c.paint(c.err, bold, "Hint:"), hint)

@@ -26,7 +26,10 @@ func newLogin(c *cli) *cobra.Command {
 $XDG_CONFIG_HOME/elasticflow/credentials, where flowcli and the Go client find it.
 
 On the machine of a node, the user that it runs as needs no login. What is piped
-in is the password, or with --with-token the token.`,
+in is the password, or with --with-token the token.
+
+The address that "flowcli add user" prints ends in # and a hash, by which the
+network's certificates are known: it needs no --authority.`,
 		Example: "flowcli login\nflowcli login https://flow.example.com:7460 -u joe\nflowcli login --with-token < token.txt",
 		Args:    atMostOne,
 	}
@@ -36,7 +39,9 @@ in is the password, or with --with-token the token.`,
 	withToken := cmd.Flags().Bool("with-token", false, "read a token from stdin, in place of a password")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			c.api = args[0]
+			if err := c.loginAt(cmd.Context(), args[0]); err != nil {
+				return err
+			}
 		}
 		if *authority != "" {
 			text, err := os.ReadFile(*authority)
@@ -49,6 +54,26 @@ in is the password, or with --with-token the token.`,
 		return c.login(cmd.Context(), name, *withToken)
 	}
 	return cmd
+}
+
+// loginAt takes the address to log in at. Behind # it may say how the network's certificates are known.
+func (c *cli) loginAt(ctx context.Context, text string) (err error) {
+	address, hash, pinned := strings.Cut(text, "#")
+	if c.api = address; !pinned {
+		return nil
+	}
+	c.api = "https://" + credentials.Host(address)
+	if c.authority, err = credentials.FetchAuthority(ctx, address, hash); err != nil {
+		return messages.Errorf(messages.Denied, "log in at", address, "%v", err).WithHint("ask an admin for the address that flowcli whoami prints")
+	}
+	return nil
+}
+
+// tellLogin says what a new user types on another machine, if one can reach the network.
+func (c *cli) tellLogin(ctx context.Context, user string) {
+	if who, err := c.network.WhoAmI(ctx); err == nil && who.LoginAt != "" {
+		c.notef("%s logs in with: flowcli login '%s' -u %[1]s", user, who.LoginAt)
+	}
 }
 
 func (c *cli) login(ctx context.Context, name string, withToken bool) error {
@@ -105,7 +130,8 @@ func (c *cli) keepLogin(ctx context.Context, addresses []string, made *messages.
 	if err != nil {
 		return err
 	}
-	kept := credentials.Login{Addresses: addresses, Given: strings.Join(addresses, ","), User: who.User, Token: made.Token, Authority: c.authority}
+	kept := credentials.Login{Addresses: addresses, Given: strings.Join(addresses, ","), User: who.User, Token: made.Token, Authority: c.authority,
+		Listeners: credentials.Listeners(addresses)}
 	if info, err := net.Network(ctx); err == nil {
 		for _, o := range info.Nodes {
 			kept.Addresses = append(kept.Addresses, o.GetNode().GetApiAddress())

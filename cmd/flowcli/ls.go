@@ -25,7 +25,7 @@ the same, except that "ls calls" lists calls and "ls call" shows one.`)
 			ls.AddCommand(newLsObjects(c, t))
 		}
 	}
-	ls.AddCommand(newLsCalls(c), newLsCall(c), newLsGates(c), newLsSlots(c), newLsSchedules(c), newLsDead(c), newLsAudit(c))
+	ls.AddCommand(newLsCalls(c), newLsCall(c), newLsGates(c), newLsSlots(c), newLsSchedules(c), newLsDead(c), newLsAudit(c), newLsRepositories(c))
 	return ls
 }
 

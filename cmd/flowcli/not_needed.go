@@ -135,13 +135,20 @@ func newServed(c *cli, name, short string) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				response, err := http.DefaultClient.Do(r)
+				response, err := c.pagesClient(address).Do(r)
 				if err != nil {
 					continue
 				}
 				_ = response.Body.Close()
 				if name == "web" && (response.StatusCode != http.StatusOK || !strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")) {
 					return messages.Errorf(messages.Invalid, cmd.CommandPath(), url, "this node serves no pages").WithHint("flowcli network shows how it is")
+				}
+				if name == "web" {
+					code, err := c.loginCode(cmd.Context(), address)
+					if err != nil {
+						return err
+					}
+					page += code
 				}
 				_, err = fmt.Fprintln(c.out, url+page)
 				return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,43 +14,49 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// newPrivilege gives a right to a user or a role, or takes it away.
+// newPrivilege gives a right to a user, a role or a processor, or takes it away.
 func newPrivilege(c *cli, verb string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "privilege [RIGHT]", Aliases: []string{"privileges"},
-		Short:   map[string]string{"add": "Give a right to a user or a role", "delete": "Take a right from a user or a role"}[verb],
-		Example: "flowcli " + verb + " privilege -u joe -n RUN_TASK --on 'billing.*'\nflowcli " + verb + " privilege -r developer -n ADD_PROCESSOR",
+		Short:   map[string]string{"add": "Give a right to a user, a role or the functions of a processor", "delete": "Take a right from a user, a role or the functions of a processor"}[verb],
+		Example: "flowcli " + verb + " privilege -u joe -n RUN_TASK --on 'billing.*'\nflowcli " + verb + " privilege -r developer -n ADD_PROCESSOR\nflowcli " + verb + " privilege -p orders -n RUN_TASK --on 'mail.*'",
 		Args:    atMostOne,
 	}
 	flags := cmd.Flags()
 	flags.String("name", "", "the right, e.g. RUN_TASK [required]")
 	flags.String("user", "", "name of the user")
 	flags.String("role", "", "name of the role")
+	flags.String("processor", "", "name of the processor; without any privilege its functions run what its owner may run")
 	flags.String("on", "", "only on what has this name, in which * stands for any text; for a socket also the name of its processor")
-	for long, short := range map[string]string{"name": "n", "user": "u", "role": "r"} {
+	for long, short := range map[string]string{"name": "n", "user": "u", "role": "r", "processor": "p"} {
 		argv.Short(flags, long, short)
+	}
+	holders := []messages.Kind{messages.Kind_KIND_USER, messages.Kind_KIND_ROLE, messages.Kind_KIND_PROCESSOR}
+	for _, kind := range holders {
+		_ = cmd.RegisterFlagCompletionFunc(kind.Word(), c.completeNames(kind)) // the flag is there
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		right, err := named(cmd, args)
 		if err != nil {
 			return err
 		}
-		user, role, on := flags.Lookup("user").Value.String(), flags.Lookup("role").Value.String(), flags.Lookup("on").Value.String()
-		if (user == "") == (role == "") {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), right, "it goes to a user or to a role").WithHint("-u NAME, or -r NAME")
+		given := slices.DeleteFunc(slices.Clone(holders), func(kind messages.Kind) bool { return flags.Lookup(kind.Word()).Value.String() == "" })
+		if len(given) != 1 {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), right, "it goes to a user, to a role or to a processor").WithHint("-u NAME, -r NAME or -p NAME")
 		}
+		name, on := flags.Lookup(given[0].Word()).Value.String(), flags.Lookup("on").Value.String()
 		net, err := c.connect()
 		if err != nil {
 			return err
 		}
 		grant := strings.TrimSpace(strings.ToUpper(right) + " " + on)
-		changed, err := grantTo(cmd.Context(), net, user, role, func(have []string) ([]string, error) {
+		changed, err := grantTo(cmd.Context(), net, given[0], name, func(have []string) ([]string, error) {
 			at := slices.Index(have, grant)
 			switch {
 			case verb == "add" && at < 0:
 				return append(have, grant), nil
 			case verb == "delete" && at < 0:
-				return nil, messages.Errorf(messages.NotFound, cmd.CommandPath(), grant, "%s does not have it by itself", user+role).
+				return nil, messages.Errorf(messages.NotFound, cmd.CommandPath(), grant, "%s does not have it by itself", name).
 					WithHint("it has: %s", listOr(have, "nothing"))
 			case verb == "delete":
 				return slices.Delete(slices.Clone(have), at, at+1), nil
@@ -59,37 +66,39 @@ func newPrivilege(c *cli, verb string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if p := changed.Object.GetProcessor(); p != nil {
+			c.notef("the functions of %s may now: %s", changed.Object.Name, listOr(p.Privileges, "run what its owner may run"))
+		}
 		return c.changed(changed)
 	}
 	return cmd
 }
 
-// grantTries bounds how often a change of privileges is begun again because somebody else changed them.
-const grantTries = 5
+// grantTo changes the privileges of a user, a role or a processor.
+func grantTo(ctx context.Context, net *client.Client, kind messages.Kind, name string, change func([]string) ([]string, error)) (*messages.ObjectResponse, error) {
+	path := kind.Word() + ".privileges"
+	return amend(ctx, net, kind, name, path, func(old, fresh *messages.Object) error {
+		privileges, err := change(slices.Concat(old.GetUser().GetPrivileges(), old.GetRole().GetPrivileges(), old.GetProcessor().GetPrivileges()))
+		return cmp.Or(err, set(fresh, path, &wordsValue{words: privileges}))
+	})
+}
 
-// grantTo changes the privileges of a user or of a role.
-func grantTo(ctx context.Context, net *client.Client, user, role string, change func([]string) ([]string, error)) (*messages.ObjectResponse, error) {
+// amendTries bounds how often a change of a list is begun again because somebody else changed its object.
+const amendTries = 5
+
+// amend sets a field to what follows from the object as it is, without losing a change that is made meanwhile.
+func amend(ctx context.Context, net *client.Client, kind messages.Kind, name, path string, change func(old, fresh *messages.Object) error) (*messages.ObjectResponse, error) {
 	for try := 1; ; try++ {
-		m := &messages.UpdateRequest{Kind: messages.Kind_KIND_USER, Name: user, Fields: []string{"user.privileges"}}
-		if role != "" {
-			m.Kind, m.Name, m.Fields = messages.Kind_KIND_ROLE, role, []string{"role.privileges"}
-		}
-		found, err := net.Get(ctx, m.Kind, m.Name)
+		found, err := net.Get(ctx, kind, name)
 		if err != nil {
 			return nil, err
 		}
-		fresh, err := change(append(slices.Clone(found.Object.GetUser().GetPrivileges()), found.Object.GetRole().GetPrivileges()...))
-		if err != nil {
+		m := &messages.UpdateRequest{Kind: kind, Name: name, Fields: []string{path}, Expect: found.Object.Version, Object: &messages.Object{Kind: kind}}
+		if err := change(found.Object, m.Object); err != nil {
 			return nil, err
-		}
-		m.Expect = found.Object.Version
-		if role != "" {
-			m.Object = &messages.Object{Kind: m.Kind, Spec: &messages.Object_Role{Role: &messages.Role{Privileges: fresh}}}
-		} else {
-			m.Object = &messages.Object{Kind: m.Kind, Spec: &messages.Object_User{User: &messages.User{Privileges: fresh}}}
 		}
 		response, err := net.Update(ctx, m)
-		if !errors.Is(err, messages.Conflict) || try == grantTries {
+		if !errors.Is(err, messages.Conflict) || try == amendTries {
 			return response, err
 		}
 	}

@@ -1,16 +1,19 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // newToken is the verb about tokens. Alone it prints the one that is used here.
@@ -20,15 +23,14 @@ func newToken(c *cli) *cobra.Command {
 		Short:   "Print the token that is used here, make one, or revoke some",
 		Example: `curl -H "Authorization: Bearer $(flowcli token)" …`,
 		Args:    noArguments,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			addresses, err := c.whereToCall()
 			if err != nil {
 				return err
 			}
 			kept, found, err := credentials.Find(c.getenv, addresses)
 			if err == nil && !found {
-				err = messages.Errorf(messages.NotFound, "print token", strings.Join(addresses, ", "), "there is none for these nodes").
-					WithHint("flowcli login gets one, and flowcli token add -u NAME makes one")
+				kept.Token, err = c.founderToken(cmd.Context(), addresses)
 			}
 			if err != nil {
 				return err
@@ -39,6 +41,41 @@ func newToken(c *cli) *cobra.Command {
 	}
 	cmd.AddCommand(newTokenAdd(c), newTokenRevoke(c))
 	return cmd
+}
+
+// founderToken gives the user that a node runs as a token for use elsewhere: the same each time, while it is good. It is kept
+// by the network's id, and not by an address, so that no command shows it to a network that is founded there later.
+func (c *cli) founderToken(ctx context.Context, addresses []string) (string, error) {
+	if who, _ := c.known(ctx); !who.GetLocal() { // whoever is refused has none
+		return "", messages.Errorf(messages.NotFound, "print token", strings.Join(addresses, ", "), "there is none for these nodes").
+			WithHint("flowcli login gets one, and flowcli token add -u NAME makes one")
+	}
+	info, err := c.network.Network(ctx)
+	if err != nil {
+		return "", err
+	}
+	place := []string{info.NetworkId}
+	if kept, found, _ := credentials.Find(c.getenv, place); found && c.isGood(ctx, kept.Token) {
+		return kept.Token, nil
+	}
+	made, err := c.network.AddToken(ctx, &messages.AddTokenRequest{Description: "flowcli token"})
+	if err != nil {
+		return "", err
+	}
+	if err := credentials.Keep(c.getenv, credentials.Login{Addresses: place, User: made.User, Token: made.Token}); err != nil {
+		c.notef("the token is shown this once: %v", err)
+	}
+	return made.Token, nil
+}
+
+// isGood says whether the network takes a token.
+func (c *cli) isGood(ctx context.Context, token string) bool {
+	net, err := c.as(token)
+	if err == nil {
+		defer net.Close()
+		_, err = net.WhoAmI(ctx)
+	}
+	return err == nil
 }
 
 func newTokenAdd(c *cli) *cobra.Command {
@@ -55,7 +92,7 @@ func newTokenAdd(c *cli) *cobra.Command {
 	rights := flags.StringSlice("name", nil, "what it is good for: rights, with commas between several (default all that its user may do)")
 	on := flags.String("on", "", "with -n: only on what has this name, in which * stands for any text")
 	life := &durationValue{bare: second}
-	flags.Var(life, "for", "how long it is good, e.g. 30d (default 90 days)")
+	flags.Var(life, "for", "how long it is good, e.g. 30d (default until 90 days after its last use)")
 	forever := flags.Bool("for-ever", false, "it never ends by itself")
 	description := flags.String("description", "", "what it is for: flowcli ls tokens shows it")
 	argv.Short(flags, "user", "u")
@@ -110,9 +147,12 @@ func newTokenRevoke(c *cli) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		revoked, err := net.RevokeTokens(cmd.Context(), &messages.RevokeTokensRequest{Ids: args, User: user})
-		for _, id := range revoked {
+		answer, err := client.Ask(cmd.Context(), net, messagesconnect.AccessClient.RevokeTokens, &messages.RevokeTokensRequest{Ids: args, User: user})
+		for _, id := range answer.GetRevoked() {
 			fmt.Fprintln(c.out, id)
+		}
+		if silent := answer.GetUnconfirmed(); len(silent) > 0 {
+			c.notef("not confirmed by %s: a node that is cut off takes the tokens until it reaches the others again", strings.Join(silent, ", "))
 		}
 		return err
 	}

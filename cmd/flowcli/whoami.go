@@ -43,9 +43,14 @@ func newWhoami(c *cli) *cobra.Command {
 			switch {
 			case who.Local:
 				c.notef("the user that the node runs as: no token is needed on this machine")
+			case who.Token == "":
+				c.notef("privileges: %s", listOr(who.Privileges, "it runs what its owner may run"))
 			default:
 				c.notef("roles: %s; privileges: %s", listOr(who.Roles, "none"), listOr(who.Privileges, "none"))
 				c.notef("token %s, which ends: %s", who.Token, ends(who.Ends))
+			}
+			if who.LoginAt != "" {
+				c.notef("from another machine: flowcli login '%s'", who.LoginAt)
 			}
 			return nil
 		},

@@ -53,6 +53,7 @@ longer, start them with --feature-level and the level that the network is at.
 
 "%[1]s restore" makes a data directory of a backup, and "%[1]s recover" one of what is left
 when most nodes are lost for good; "%[1]s restore --help" and "%[1]s recover --help" say more.
+"%[1]s token" prints an admin's token to whoever can read a data directory.
 
 Each flag may also be given in the environment, --log-store as FLOW_LOG_STORE and so on, or in a
 file: --config /etc/flow/node.yaml.
@@ -85,6 +86,8 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.BoolVar(&c.Insecure, "insecure", false, "allow a --bind that is not loopback on an open network, and on a closed one plain HTTP from there")
 	f.StringVar(&c.Access, "access", "", "open: everybody who reaches the network may do everything; closed: what they have the `rights` for (default: as the network is; a new one is closed, with --insecure open)")
 	f.StringVar(&c.Secret, "network-secret", "", "`file` with the secret that all nodes of a closed network share (default: made or received when needed, and kept in the data directory)")
+	f.StringVar(&c.TLSCert, "tls-cert", "", "`file` with a certificate of your own for the API, in PEM; it is read again when it changes (default: one that a closed network makes)")
+	f.StringVar(&c.TLSKey, "tls-key", "", "`file` with the key of --tls-cert (default: that file holds both)")
 	f.BoolVar(&c.LocalTrust, "local-trust", true, "on a closed network: the user that the node runs as needs no token on this machine")
 	f.StringSliceVar(&c.WorkerEnv, "worker-env", nil, "environment `variables` of the node that functions get, * for any text (default: all; on a closed network only those that every program needs)")
 	f.Var((*size)(&c.WorkerMemory), "worker-memory", "`bytes` of memory that the system lets each worker take, with all that it starts, like 2GiB; it ends one that wants more. It takes cgroups of the node's own (default: no limit)")

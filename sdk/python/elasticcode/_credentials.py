@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import ssl
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import SplitResult, urlsplit
 
 from .errors import Refused
 
@@ -21,20 +23,48 @@ def _logins() -> list[dict[str, Any]]:
     return [login for login in kept if isinstance(login, dict)] if isinstance(kept, list) else []
 
 
+def _split(address: str) -> SplitResult:
+    return urlsplit(address if "://" in address else "//" + address)
+
+
+def _listeners(port: int) -> Iterator[int]:
+    """The users of this machine who listen at a port. The kernel lists listeners first (Documentation/networking/proc_net_tcp.rst)."""
+    for table in ("/proc/net/tcp", "/proc/net/tcp6"):
+        with contextlib.suppress(OSError), open(table, encoding="ascii") as lines:
+            lines.readline()
+            for columns in map(str.split, lines):
+                if columns[3] != "0A":
+                    break
+                if columns[1].endswith(f":{port:04X}"):
+                    yield int(columns[7])
+
+
+def _kept_token(address: str) -> str:
+    """The token of a login, unless another user has taken the port of a node that is down."""
+    login, at = _login(address), _split(address)
+    if login.get("listeners") and at.scheme != "https" and at.hostname in ("localhost", "127.0.0.1", "::1"):
+        for uid in _listeners(at.port or 0):
+            if uid not in login["listeners"]:
+                raise Refused(f"{at.netloc} belongs to another user than at your login (uid {uid}), so your token is not sent: flowcli login")
+    return str(login.get("token", ""))
+
+
 def _login(address: str) -> dict[str, Any]:
-    host = urlsplit(address if "://" in address else "//" + address).netloc
+    host = _split(address).netloc
     return next((login for login in _logins() if host in login.get("addresses", ())), {})
 
 
 def header(address: str) -> dict[str, str]:
     """The header that says who asks a node; empty: nothing does."""
     token = os.environ.get("FLOW_TOKEN", "").strip()
+    if token.startswith("flow_worker_") and _split(address).netloc != _split(os.environ.get("FLOW_API", "")).netloc:
+        token = ""  # a function's token is good at its own node alone
     if not token and (file := os.environ.get("FLOW_TOKEN_FILE", "")):
         try:
             token = Path(file).read_text(encoding="ascii").strip()
         except (OSError, ValueError) as error:
             raise Refused(f"read the token that FLOW_TOKEN_FILE names: {error}") from None
-    token = token or _login(address).get("token", "")
+    token = token or _kept_token(address)
     return {"Authorization": "Bearer " + token} if token else {}
 
 

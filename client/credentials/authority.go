@@ -1,0 +1,37 @@
+package credentials
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+)
+
+// hashDigits is the length of an authority's hash: the first 16 bytes of its key's SHA-256.
+const hashDigits = 32
+
+// FetchAuthority gives, in PEM, the certificate with a hash among those that a node shows. Nothing is sent, so the node need
+// not be known yet: later connections hold its certificate against this one.
+func FetchAuthority(ctx context.Context, address, hash string) (string, error) {
+	if len(hash) != hashDigits {
+		return "", fmt.Errorf("what follows # has %d characters, and must have %d", len(hash), hashDigits)
+	}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 10 * time.Second}, Config: &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true}}
+	conn, err := dialer.DialContext(ctx, "tcp", Host(address))
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	for _, c := range conn.(*tls.Conn).ConnectionState().PeerCertificates {
+		if sum := sha256.Sum256(c.RawSubjectPublicKeyInfo); strings.EqualFold(hex.EncodeToString(sum[:])[:hashDigits], hash) {
+			return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})), nil
+		}
+	}
+	return "", errors.New("it is a node of another network, or the network has another secret by now")
+}

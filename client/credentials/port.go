@@ -1,0 +1,65 @@
+package credentials
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Columns of /proc/net/tcp (the kernel's Documentation/networking/proc_net_tcp.rst), which lists listeners first.
+const (
+	columnLocal = 1
+	columnState = 3
+	columnUID   = 7
+	listening   = "0A"
+)
+
+// Listeners gives the users of this machine who listen at the ports of those addresses that are plain HTTP on loopback, where
+// no certificate says who answers. None: nobody does, or the system does not tell.
+func Listeners(addresses []string) (uids []int) {
+	for _, address := range addresses {
+		host, text, _ := net.SplitHostPort(Host(address))
+		port, err := strconv.Atoi(text)
+		if err == nil && !strings.HasPrefix(address, "https://") && (host == "localhost" || net.ParseIP(host).IsLoopback()) {
+			uids = slices.Concat(uids, listenersIn("/proc/net/tcp", port), listenersIn("/proc/net/tcp6", port))
+		}
+	}
+	return uids
+}
+
+func listenersIn(table string, port int) (uids []int) {
+	file, err := os.Open(table)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	lines := bufio.NewScanner(file)
+	for lines.Scan(); lines.Scan(); { // the first names the columns
+		columns := strings.Fields(lines.Text())
+		if len(columns) <= columnUID || columns[columnState] != listening {
+			break
+		}
+		if uid, err := strconv.Atoi(columns[columnUID]); err == nil && strings.HasSuffix(columns[columnLocal], fmt.Sprintf(":%04X", port)) {
+			uids = append(uids, uid)
+		}
+	}
+	return uids
+}
+
+// checkPort refuses to show a token to another user who has taken the port of a node that is down.
+func (l Login) checkPort(addresses []string) error {
+	if len(l.Listeners) == 0 {
+		return nil
+	}
+	for _, uid := range Listeners(addresses) {
+		if !slices.Contains(l.Listeners, uid) {
+			return fmt.Errorf("%s belongs to uid %d now, and to uid %d when you logged in, so your token is not sent; if the node runs as another user now: flowcli login",
+				strings.Join(addresses, ", "), uid, l.Listeners[0])
+		}
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// newUpdateNetwork updates the network, which needs no name, or says what closing it would break.
+func newUpdateNetwork(c *cli, t thing) *cobra.Command {
+	cmd := newUpdateObject(c, t)
+	cmd.Example += "\nflowcli update network --access closed --dry-run"
+	dry := cmd.Flags().Bool("dry-run", false, "with --access closed: change nothing, and list what would stop working")
+	change := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *dry && cmd.Flag("access").Value.String() != "closed" {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--dry-run", "it says what closing the network would break").WithHint("add --access closed")
+		}
+		if *dry {
+			return c.checkClosing(cmd.Context())
+		}
+		if _, err := named(cmd, args); err != nil && len(args) == 0 {
+			o, err := c.theNetwork(cmd.Context(), c.connect)
+			if err != nil {
+				return err
+			}
+			args = []string{o.Name}
+		}
+		return change(cmd, args)
+	}
+	return cmd
+}
+
+func (c *cli) checkClosing(ctx context.Context) error {
+	net, err := c.connect()
+	if err != nil {
+		return err
+	}
+	found, err := client.Ask(ctx, net, messagesconnect.AccessClient.CheckClosing, &messages.CheckClosingRequest{})
+	if err != nil {
+		return err
+	}
+	if c.structured() {
+		return c.write(messageDocument(found.ProtoReflect()))
+	}
+	var visitors, owners [][]string
+	for _, v := range found.Visitors {
+		visitors = append(visitors, []string{v.Address, v.User, v.Method, clock(v.Last)})
+	}
+	for _, name := range found.Owners {
+		owners = append(owners, []string{name})
+	}
+	for _, part := range []struct {
+		title, cure string
+		header      []string
+		rows        [][]string
+	}{
+		{"Came without a token since " + clock(found.Since), "give each a token: flowcli token add -u NAME", []string{"Address", "User", "Method", "Last"}, visitors},
+		{"Variables that functions would not inherit", "name them with flow-node --worker-env, or make secrets of them", []string{"Processor", "Variable"}, noteRows(found.Variables)},
+		{"Credentials in clear", "closing encrypts them, but backups keep them: replace them where they come from", []string{"Processor", "What"}, noteRows(found.Clear)},
+		{"Owners who would become users", "then give each a password: flowcli update user NAME -p PASSWORD", []string{"Name"}, owners},
+	} {
+		if len(part.rows) == 0 {
+			fmt.Fprintf(c.out, "%s: none\n", part.title)
+			continue
+		}
+		if err := c.titled(part.title, part.header, part.rows); err != nil {
+			return err
+		}
+		c.notef("%s\n", part.cure)
+	}
+	if len(found.Silent) > 0 {
+		c.notef("no answer from %s: what came there is missing", strings.Join(found.Silent, ", "))
+	}
+	c.notef("nothing was changed")
+	return nil
+}
+
+func noteRows(notes []*messages.ClosingNote) (rows [][]string) {
+	for _, n := range notes {
+		rows = append(rows, []string{n.Processor, n.What})
+	}
+	return rows
+}

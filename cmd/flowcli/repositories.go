@@ -1,0 +1,153 @@
+package main
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+)
+
+// newAddRepository puts a pattern on the network's list of repositories.
+func newAddRepository(c *cli) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "repository PATTERN", Aliases: []string{"repositories"},
+		Short: "Allow or deny git repositories, and name their credentials",
+		Long: `Allow or deny the git repositories whose address fits a pattern, in which * stands
+for any text. What is denied is refused however its address is written. Once any are
+allowed, all others are refused. The longest pattern that allows a repository names
+its credentials. A pattern that is on the list already is replaced.`,
+		Example: `flowcli add repository 'https://git.example/team/*' --secret git-token
+flowcli add repository 'git.example/team/payroll' --deny
+flowcli add repository 'git@git.example:team/*' --secret deploy-key --host-key "$(ssh-keyscan git.example)"`,
+		Args: onePattern,
+	}
+	r := &messages.Repository{}
+	cmd.Flags().BoolVar(&r.Deny, "deny", false, "refuse them, whatever allows them")
+	cmd.Flags().StringVar(&r.Secret, "secret", "", "`name` of the secret that they are read with: NAME:TOKEN or a token for https, a private key for ssh")
+	cmd.Flags().StringVar(&r.HostKey, "host-key", "", "with a private key: the host's public `keys`, as ssh-keyscan prints them")
+	_ = cmd.RegisterFlagCompletionFunc("secret", c.completeNames(messages.Kind_KIND_SECRET)) // the flag is there
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if r.Pattern, err = patternOf(args[0]); err != nil {
+			return err
+		}
+		return c.changeRepositories(cmd.Context(), func(list []*messages.Repository) ([]*messages.Repository, error) {
+			return append(withoutPattern(list, r.Pattern), r), nil
+		})
+	}
+	return cmd
+}
+
+func newDeleteRepository(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use: "repository PATTERN", Aliases: []string{"repositories"},
+		Short: "Take a pattern off the list of git repositories", Example: "flowcli delete repository 'https://git.example/team/*'", Args: onePattern,
+		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) (patterns []string, _ cobra.ShellCompDirective) {
+			o, _ := c.theNetwork(cmd.Context(), c.connectToLook) // then there is nothing to offer
+			for _, r := range o.GetNetwork().GetRepositories() {
+				patterns = append(patterns, r.Pattern)
+			}
+			return patterns, cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			pattern, err := patternOf(args[0])
+			if err != nil {
+				return err
+			}
+			return c.changeRepositories(cmd.Context(), func(list []*messages.Repository) ([]*messages.Repository, error) {
+				if rest := withoutPattern(list, pattern); len(rest) < len(list) {
+					return rest, nil
+				}
+				return nil, messages.Errorf(messages.NotFound, "delete repository", pattern, "the list has no such pattern").WithHint("flowcli ls repositories shows it")
+			})
+		},
+	}
+}
+
+func newLsRepositories(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use: "repositories", Aliases: []string{"repository"},
+		Short: "List where code may come from, and where not", Example: "flowcli ls repositories", Args: noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			o, err := c.theNetwork(cmd.Context(), c.connectToLook)
+			if err != nil {
+				return err
+			}
+			return c.showRepositories(o.GetNetwork().GetRepositories())
+		},
+	}
+}
+
+func onePattern(cmd *cobra.Command, args []string) error {
+	if len(args) == 1 {
+		return nil
+	}
+	return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it takes one pattern, and got %d", len(args)).
+		WithHint("put it in quotes, or the shell fills in the *: %s '/srv/git/*'", cmd.CommandPath())
+}
+
+// patternOf makes a path absolute that begins here.
+func patternOf(text string) (string, error) {
+	if text = strings.TrimSpace(text); strings.HasPrefix(text, ".") {
+		return filepath.Abs(text)
+	}
+	return text, nil
+}
+
+func withoutPattern(list []*messages.Repository, pattern string) []*messages.Repository {
+	return slices.DeleteFunc(slices.Clone(list), func(r *messages.Repository) bool { return r.Pattern == pattern })
+}
+
+// theNetwork gives the object of the network, of which there is one.
+func (c *cli) theNetwork(ctx context.Context, connect func() (*client.Client, error)) (*messages.Object, error) {
+	net, err := connect()
+	if err != nil {
+		return nil, err
+	}
+	found, err := net.List(ctx, &messages.ListRequest{Kind: messages.Kind_KIND_NETWORK})
+	if err != nil {
+		return nil, err
+	}
+	if len(found.Objects) == 0 {
+		return nil, messages.Errorf(messages.Unavailable, "find", "the network", "it is not founded yet").WithHint("try again in a moment")
+	}
+	return found.Objects[0], nil
+}
+
+// changeRepositories changes the list, and shows what it has become.
+func (c *cli) changeRepositories(ctx context.Context, change func([]*messages.Repository) ([]*messages.Repository, error)) error {
+	o, err := c.theNetwork(ctx, c.connect)
+	if err != nil {
+		return err
+	}
+	changed, err := amend(ctx, c.network, o.Kind, o.Name, "network.repositories", func(old, fresh *messages.Object) error {
+		list, err := change(old.GetNetwork().GetRepositories())
+		fresh.Spec = &messages.Object_Network{Network: &messages.Network{Repositories: list}}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return c.showRepositories(changed.Object.GetNetwork().GetRepositories())
+}
+
+func (c *cli) showRepositories(list []*messages.Repository) error {
+	documents, rows, rest := []document.Object{}, [][]string{}, "allowed; paths and ssh addresses for admins alone"
+	for _, r := range list {
+		rule := "deny"
+		if !r.Deny {
+			rule, rest = "allow", "refused"
+		}
+		documents, rows = append(documents, messageDocument(r.ProtoReflect())), append(rows, []string{r.Pattern, rule, r.Secret})
+	}
+	if c.structured() {
+		return c.writeList(documents, document.Object{{Name: "repositories", Value: documents}})
+	}
+	defer c.notef("all other repositories are %s", rest)
+	return c.table([]string{"Pattern", "Rule", "Secret"}, rows)
+}

@@ -1,0 +1,38 @@
+package node
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/messages"
+)
+
+// openCertificate reads the operator's certificate, if there is one.
+func (n *Node) openCertificate() (err error) {
+	c := n.config
+	if c.TLSCert == "" && c.TLSKey != "" {
+		return messages.Errorf(messages.Invalid, "start node", "--tls-key", "there is no certificate for it").WithHint("name one with --tls-cert")
+	}
+	if c.TLSCert == "" {
+		return nil
+	}
+	if n.certificate, err = trust.OpenCertificate(c.TLSCert, cmp.Or(c.TLSKey, c.TLSCert), n.log); err != nil {
+		return messages.Errorf(messages.Invalid, "start node", "--tls-cert "+c.TLSCert, "%v", err).WithHint("it takes a certificate and, with --tls-key, its key, both in PEM")
+	}
+	return nil
+}
+
+// loginAt is what "flowcli login" takes on another machine: the address and, behind #, how the network's own authority is
+// known. "": no other machine reaches the node, or none logs in.
+func (n *Node) loginAt() string {
+	if n.identity == nil || loopback(n.config.Bind) {
+		return ""
+	}
+	if n.certificate != nil {
+		if name := n.certificate.Name(append(slices.Clone(n.config.Hosts), n.config.Advertise)...); name != "" {
+			return "https://" + join(name, n.place.seat.Entry().Port)
+		}
+	}
+	return "https://" + n.info.GetApiAddress() + "#" + n.identity.Authority().Hash()
+}

@@ -1,0 +1,62 @@
+package source
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+// deployKey is the one key that a repository is read with over ssh, and the keys that its host is known by. The library
+// connects with it: the ssh program would want it in a file.
+type deployKey struct {
+	user   string
+	signer ssh.Signer
+	hosts  []ssh.PublicKey
+}
+
+func newDeployKey(private, hosts string) (*deployKey, error) {
+	signer, err := ssh.ParsePrivateKey([]byte(private))
+	if err != nil {
+		return nil, fmt.Errorf("its key cannot be read: %w", err)
+	}
+	k := &deployKey{signer: signer}
+	for line := range strings.Lines(hosts) {
+		// A host's name before the key is read as the options of an authorized key, and passed over.
+		if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line)); err == nil {
+			k.hosts = append(k.hosts, key)
+		}
+	}
+	if len(k.hosts) == 0 {
+		return nil, errors.New("its host's key cannot be read")
+	}
+	return k, nil
+}
+
+func (k *deployKey) Name() string   { return "deploy key" }
+func (k *deployKey) String() string { return ssh.FingerprintSHA256(k.signer.PublicKey()) }
+
+// ClientConfig asks the host for a kind of key that is known: with a callback of ours, go-git leaves that to us
+// (ssh/common.go, connect).
+func (k *deployKey) ClientConfig() (*ssh.ClientConfig, error) {
+	c := &ssh.ClientConfig{User: k.user, Auth: []ssh.AuthMethod{ssh.PublicKeys(k.signer)}, HostKeyCallback: k.knows}
+	for _, key := range k.hosts {
+		if key.Type() == ssh.KeyAlgoRSA {
+			c.HostKeyAlgorithms = append(c.HostKeyAlgorithms, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
+		} else {
+			c.HostKeyAlgorithms = append(c.HostKeyAlgorithms, key.Type())
+		}
+	}
+	return c, nil
+}
+
+func (k *deployKey) knows(_ string, _ net.Addr, shown ssh.PublicKey) error {
+	if !slices.ContainsFunc(k.hosts, func(key ssh.PublicKey) bool { return bytes.Equal(key.Marshal(), shown.Marshal()) }) {
+		return fmt.Errorf("the host shows the key %s, which is not the one of --host-key", ssh.FingerprintSHA256(shown))
+	}
+	return nil
+}
