@@ -132,7 +132,7 @@ func TestNeeds(t *testing.T) {
 		{"Objects/Update", &messages.UpdateRequest{Kind: processor, Name: "p", Fields: []string{"requested_status"}, Object: &messages.Object{RequestedStatus: "?"}}, []string{"ALL processor p"}},
 		{"Objects/Update", &messages.UpdateRequest{Kind: messages.Kind_KIND_AGENT, Name: "a", Fields: []string{"enabled"}}, []string{"ALL agent a"}},
 		{"Objects/Delete", &messages.DeleteRequest{Kind: queue, Name: "q", Force: true}, []string{"DELETE_QUEUE queue q", "CANCEL_TASK queue q"}},
-		{"Objects/Control", &messages.ControlRequest{Processor: "p", Action: "restart"}, []string{"START_PROCESSOR processor p", "EDIT_PROCESSOR_CODE processor p"}},
+		{"Objects/Control", &messages.ControlRequest{Processor: "p", Action: "restart"}, []string{"START_PROCESSOR processor p"}},
 		{"Objects/Get", &messages.GetRequest{Kind: user, Name: "ann"}, []string{"READ_USER/LS_USER user ann"}},
 	} {
 		rule, ok := access.Of("/flow.v1." + row.method)

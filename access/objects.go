@@ -190,7 +190,7 @@ var statuses = map[string]Right{"running": StartProcessor, "stopped": StopProces
 // actions are the rights to what Control does.
 var actions = map[string][]Right{
 	"start": {StartProcessor}, "stop": {StopProcessor}, "pause": {PauseProcessor}, "resume": {ResumeProcessor},
-	"restart": {StartProcessor, EditProcessorCode}, // it runs what its branch has by now
+	"restart": {StartProcessor}, // and EditProcessorCode if its branch turns out to have new code
 }
 
 func control(m *messages.ControlRequest) (needs []Need) {

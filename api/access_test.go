@@ -50,12 +50,15 @@ func sealed(_ context.Context, purpose string, value []byte) ([]byte, error) {
 // access begins a closed network with users. right has the privileges that are given.
 func access(t *testing.T, privileges []string) *guarded { return begin(t, true, privileges) }
 
-func begin(t *testing.T, closed bool, privileges []string) *guarded {
+func begin(t *testing.T, closed bool, privileges []string, more ...func(*api.Config)) *guarded {
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	t.Cleanup(transport.CloseIdleConnections)
 	s := &guarded{Server: apitest.Serve(t, func(c *api.Config) {
 		c.Access, c.SQL = api.Access{Closed: func() bool { return closed }, Seal: sealed}, sqlite.Select
+		for _, set := range more {
+			set(c)
+		}
 	}), client: &http.Client{Transport: transport}}
 	_ = s.View(t.Context(), func(view kv.View, _ uint64) error { // the node is started again as a version that knows users
 		nodes, _ := model.List(view, messages.Kind_KIND_NODE, model.Filter{}, "", 1)
@@ -79,6 +82,8 @@ func begin(t *testing.T, closed bool, privileges []string) *guarded {
 		sum := sha256.Sum256([]byte("secret"))
 		add(name, name, messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:]}}})
 		if name == "admin" {
+			add(name, "revoked", messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:]}}})
+			s.Must(messages.Meta, &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: "revoked"})
 			add(name, "ended", messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:], Ends: 1}}})
 		}
 	}
@@ -109,7 +114,7 @@ func (s *guarded) functionsOf(kind messages.Kind) []*messages.Function {
 	return nil
 }
 
-// post asks with JSON over HTTP.
+// post asks with JSON over HTTP. token may be PROCESSOR:PASSWORD.
 func (s *guarded) post(method, request, token string) (status int, body string) {
 	s.T.Helper()
 	r, err := http.NewRequestWithContext(s.T.Context(), http.MethodPost, s.URL+"/flow.v1."+method, strings.NewReader(request))
@@ -118,7 +123,9 @@ func (s *guarded) post(method, request, token string) (status int, body string) 
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Flow-User", "admin") // proves nothing
-	if token != "" {
+	if name, password, basic := strings.Cut(token, ":"); basic {
+		r.SetBasicAuth(name, password)
+	} else if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := http.DefaultClient.Do(r)
@@ -133,8 +140,8 @@ func (s *guarded) post(method, request, token string) (status int, body string) 
 	return response.StatusCode, string(b)
 }
 
-// grpc asks in gRPC's form, and gives the status, or 0 with the first message of an answer.
-func (s *guarded) grpc(method protoreflect.MethodDescriptor, request, token string) string {
+// encoded is a request of the file in protobuf's own form.
+func (s *guarded) encoded(method protoreflect.MethodDescriptor, request string) []byte {
 	s.T.Helper()
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
 	if err != nil {
@@ -148,6 +155,13 @@ func (s *guarded) grpc(method protoreflect.MethodDescriptor, request, token stri
 	if err != nil {
 		s.T.Fatal(err)
 	}
+	return message
+}
+
+// grpc asks in gRPC's form, and gives the status, or 0 with the first message of an answer.
+func (s *guarded) grpc(method protoreflect.MethodDescriptor, request, token string) string {
+	s.T.Helper()
+	message := s.encoded(method, request)
 	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
 	defer cancel()
 	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
@@ -224,7 +238,7 @@ func readRows(t *testing.T) (rows []row) {
 }
 
 // TestWhoMayDoWhat holds each method of the API against testdata/access.txt, which was written by
-// hand: for everybody who may ask, as JSON and as gRPC. Who is refused has changed nothing.
+// hand: for everybody who may ask, in each protocol. Who is refused has changed nothing.
 func TestWhoMayDoWhat(t *testing.T) {
 	tested := map[string]bool{}
 	for _, row := range readRows(t) {
@@ -251,20 +265,17 @@ func TestWhoMayDoWhat(t *testing.T) {
 
 func (r row) check(t *testing.T, method protoreflect.MethodDescriptor) {
 	var s *guarded
-	for _, who := range []string{"nobody", "wrong", "ended", "deleted", "none", "other", "taken", "right", "owner", "admin"} {
+	for _, who := range []string{"nobody", "wrong", "ended", "deleted", "revoked", "none", "other", "taken", "right", "owner", "admin"} {
 		token, want := tokenOf(who), r.want[who]
 		switch who {
 		case "nobody":
 			token = ""
 		case "wrong":
 			token = "flow_admin_guessed"
-		case "ended", "deleted":
+		case "ended", "deleted", "revoked":
 			want = r.want["wrong"]
 		}
-		for _, form := range []string{"JSON", "gRPC"} {
-			if form == "JSON" && (method.IsStreamingServer() || method.IsStreamingClient()) {
-				continue
-			}
+		for _, form := range formsOf(method, want) {
 			if s == nil {
 				s = access(t, strings.Split(r.rights, ","))
 			}
@@ -276,7 +287,7 @@ func (r row) check(t *testing.T, method protoreflect.MethodDescriptor) {
 				status, body = s.post(r.method, request, token)
 				got = outcome(fmt.Sprint(status))
 			} else {
-				got = outcome("grpc " + s.grpc(method, request, token))
+				got = outcome(s.askAs(form, method, request, token))
 			}
 			if got != want {
 				t.Errorf("%s as %s: %s, want %s %s", who, form, got, want, body)

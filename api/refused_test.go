@@ -4,15 +4,14 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // TestWhatAClosedNetworkRefuses: each of these would give somebody more than they have. Who is refused hears why, or that there is
 // nothing that they may see, and has changed nothing.
 func TestWhatAClosedNetworkRefuses(t *testing.T) {
 	s := access(t, []string{"RUN_TASK sample.*", "ADD_PROCESSOR", "ADD_USER", "UPDATE_USER", "ADD_ROLE", "EDIT_PROCESSOR_CONFIG"})
-	if status, body := s.post("Tasks/Submit", `{"socket": "sample.emit_one", "data": "[1]", "id": "owners-key"}`, tokenOf("owner")); status != http.StatusOK {
-		t.Fatal(body)
-	}
 	const code = `"gitrepo": "file:///repo", "module": "pyfi.processors.sample"`
 	for _, row := range []struct {
 		name, method, request, who string
@@ -28,6 +27,11 @@ func TestWhatAClosedNetworkRefuses(t *testing.T) {
 		{"an admin's password", "Objects/Update", `{"kind": "KIND_USER", "name": "admin", "object": {"user": {"password": "12345"}}, "fields": ["user.password"]}`, "right", http.StatusForbidden, "more than"},
 		{"a call in an admin's name", "Tasks/Submit", `{"socket": "sample.emit_one", "data": "[1]", "owner": "admin"}`, "other", http.StatusForbidden, "UPDATE_USER"},
 		{"code that runs as the node does", "Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "proc1", "object": {"processor": {}}, "fields": ["processor.apart"]}`, "owner", http.StatusForbidden, "lacks ALL"},
+		{"somebody's run", "Tasks/Submit", `{"socket": "sample.emit_one", "data": "[1]", "tracking": "` + s.call + `"}`, "right", http.StatusForbidden, "leave tracking out"},
+		{"what was somebody's before", "Objects/Create", `{"object": {"kind": "KIND_USER", "name": "deleted", "user": {"inherits": true}}}`, "right", http.StatusForbidden, "only admins"},
+		{"a password in a pattern", "Objects/Update", `{"kind": "KIND_NETWORK", "name": "flow", "object": {"network": {"repositories": [{"pattern": "https://a:b@host/*"}]}}, "fields": ["network.repositories"]}`, "admin", http.StatusBadRequest, "--secret"},
+		{"credentials for any host", "Objects/Update", `{"kind": "KIND_NETWORK", "name": "flow", "object": {"network": {"repositories": [{"pattern": "https://host*/x", "secret": "db"}]}}, "fields": ["network.repositories"]}`, "admin", http.StatusBadRequest, "one host"},
+		{"a proof without the secret", "Access/Login", `{"user": "eve", "proof": "AAAA"}`, "", http.StatusUnauthorized, "flow-node token"},
 		{"somebody's call", "Tasks/GetCall", `{"id": "` + s.call + `"}`, "none", http.StatusNotFound, "call"},
 	} {
 		before := s.proposals()
@@ -43,9 +47,21 @@ func TestWhatAClosedNetworkRefuses(t *testing.T) {
 			t.Errorf("%s was refused, and has changed something", row.name)
 		}
 	}
-	// Another's key with the same content is no way to their result, nor a sign that they have sent it.
-	_, body := s.post("Tasks/Submit", `{"socket": "sample.emit_one", "data": "[1]", "id": "owners-key"}`, tokenOf("right"))
-	if strings.Contains(body, `"result"`) || strings.Contains(body, `"owner":"owner"`) {
-		t.Errorf("another's key: %s", body)
+}
+
+// TestAnothersKeyGivesNoResult, nor a sign that the content is the same, in whatever way it is sent.
+func TestAnothersKeyGivesNoResult(t *testing.T) {
+	s := access(t, []string{"RUN_TASK"})
+	const one, batch = `{"socket": "sample.emit_one", "data": "[1]", "id": "key"}`, `{"socket": "sample.emit_one", "data": ["[1]"], "id": "batch"}`
+	for _, row := range [][2]string{{"Tasks/Run", one}, {"Tasks/Submit", one}, {"Tasks/SubmitBatch", batch}} {
+		s.answers(tokenOf("owner"), row[0], row[1], http.StatusOK, "")
+		s.answers(tokenOf("owner"), row[0], row[1], http.StatusOK, `"duplicate":true`)
+		s.answers(tokenOf("right"), row[0], row[1], http.StatusConflict, "send it with another key")
+	}
+	run := messages.File_messages_api_proto.Services().ByName("Tasks").Methods().ByName("Run")
+	for form, want := range map[string]string{"single call": "409", "stream": "grpc 6"} {
+		if got := s.askAs(form, run, one, tokenOf("right")); got != want {
+			t.Errorf("%s: %s, want %s", form, got, want)
+		}
 	}
 }

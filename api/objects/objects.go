@@ -127,6 +127,11 @@ func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages
 // cannot be reached is an answer for them: as UNAVAILABLE, which is about the
 // network, the client would send the request to every node, again and again.
 func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, []*messages.Function, error) {
+	return o.inspectWith(ctx, p, o.guard.LendsKeys(ctx, p.Gitrepo))
+}
+
+// inspectWith is inspect with the files and keys of the node's own user, or without them.
+func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys bool) (string, []*messages.Function, error) {
 	bounded, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
 	if p.BuiltinEcho {
@@ -136,7 +141,7 @@ func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, [
 		return "", nil, err
 	}
 	p = proto.CloneOf(p)
-	p.Apart = !o.guard.LendsKeys(ctx, p.Gitrepo) // the node's own files and keys are not for this reader
+	p.Apart = !keys
 	commit, functions, err := o.source.Inspect(bounded, p)
 	var e *messages.Error
 	if ctx.Err() == nil && errors.Is(err, messages.Unavailable) && errors.As(err, &e) {

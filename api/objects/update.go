@@ -12,6 +12,7 @@ import (
 
 	"github.com/elasticcode/flow/api/rpc"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // maxUpdateTries bounds how often an update of a processor's code is begun
@@ -93,8 +94,15 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 			update.Expect = object.Version
 		}
 		processor := merged.GetProcessor()
-		if processor.ResolvedCommit, update.Functions, err = o.inspect(ctx, processor); err != nil {
+		keys := o.guard.LendsKeys(ctx, processor.Gitrepo) || processor.Gitrepo == object.GetProcessor().Gitrepo
+		if processor.ResolvedCommit, update.Functions, err = o.inspectWith(ctx, processor, keys); err != nil {
 			return nil, err
+		}
+		if op == "restart" && processor.ResolvedCommit != object.GetProcessor().ResolvedCommit { // it is known only now that it brings new code
+			asked := &messages.UpdateRequest{Kind: m.Kind, Name: object.Name, Fields: []string{"processor.commit"}}
+			if err := o.guard.Allow(ctx, messagesconnect.ObjectsUpdateProcedure, asked); err != nil {
+				return nil, err
+			}
 		}
 		response, err := o.change(ctx, update)
 		if m.Expect == 0 && errors.Is(err, messages.Conflict) && try < maxUpdateTries {

@@ -73,7 +73,7 @@ func TestMistypedWordsGetTheNearest(t *testing.T) {
 		"publish q data":          "the data is given with -d",
 		"frobnicate":              "see flowcli --help",
 		"add queue -n":            "-n TEXT",
-		"add":                     "it needs one of: argument, plug, privilege, processor, queue, role, scheduler, secret, sink, socket, user",
+		"add":                     "it needs one of: argument, plug, privilege, processor, queue, repository, role, scheduler, secret, sink, socket, user",
 		"task":                    "it needs one of: cancel, code, logs, result, run, show",
 		"ls calls extra":          "it takes no such argument",
 		"task run x -d 1":         "task run -s x …, or flowcli run x …",
@@ -277,5 +277,5 @@ func TestPrivileges(t *testing.T) {
 		t.Errorf("joe has %s", got)
 	}
 	complains(t, s.run("delete", "privilege", "-u", "joe", "-n", "READ"), 3, "it has: RUN_TASK billing.*")
-	complains(t, s.run("add", "privilege", "-n", "READ"), 2, "-u NAME, or -r NAME")
+	complains(t, s.run("add", "privilege", "-n", "READ"), 2, "-u NAME, -r NAME or -p NAME")
 }

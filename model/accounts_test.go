@@ -1,0 +1,48 @@
+package model
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// TestRightsThatChangedMeanwhileCount: the node allowed a change before the log had the one that forbids it.
+func TestRightsThatChangedMeanwhileCount(t *testing.T) {
+	for name, meanwhile := range map[string]proto.Message{
+		"token revoked": &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: "a"},
+		"user disabled": &messages.Update{Kind: messages.Kind_KIND_USER, Name: "ann", Fields: []string{"enabled"}, Object: &messages.Object{}},
+		"role emptied":  &messages.Update{Kind: messages.Kind_KIND_ROLE, Name: "boss", Fields: []string{"role.privileges"}, Object: &messages.Object{Spec: &messages.Object_Role{Role: &messages.Role{}}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := closedWith(t, messages.LevelAccounts-1)
+			w.raiseToAccounts()
+			token := w.do(&messages.Create{Object: &messages.Object{Id: id("a"), Name: "a", Kind: messages.Kind_KIND_TOKEN,
+				Spec: &messages.Object_Token{Token: &messages.Token{User: id("user ann"), Hash: make([]byte, 32)}}}})
+			by := &messages.By{User: "ann", Token: "a", Checked: token.Object.Version}
+			w.do(&messages.Delete{Kind: messages.Kind_KIND_USER, Name: "joe", By: by})
+			w.do(meanwhile)
+			w.refused(&messages.Create{Object: person("eve", &messages.User{}).Object, By: by}, messages.Unavailable, "rights of ann have changed")
+		})
+	}
+}
+
+func TestTheListOfRepositoriesWaitsForItsLevel(t *testing.T) {
+	list := &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: "net", Fields: []string{repositoriesField},
+		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Repositories: []*messages.Repository{{Pattern: "https://host/*", Secret: "git"}}}}}}
+	w := closedWith(t, messages.LevelAccounts-1)
+	w.refused(list, messages.Unavailable, "level")
+	w.raiseToAccounts()
+	w.refused(list, messages.NotFound, "git")
+	w.do(&messages.Create{Object: &messages.Object{Id: id("git"), Name: "git", Kind: messages.Kind_KIND_SECRET, Spec: &messages.Object_Secret{Secret: &messages.Secret{Sealed: []byte("x")}}}})
+	w.do(list)
+	w.refused(&messages.Delete{Kind: messages.Kind_KIND_SECRET, Name: "git"}, messages.Conflict, "https://host/*")
+}
+
+func (w *world) raiseToAccounts() {
+	info := nodeInfo("a", 9, 2)
+	info.FeatureLevel = messages.LevelAccounts
+	w.do(&messages.NodeUp{Node: info})
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelAccounts})
+}

@@ -1,0 +1,72 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+)
+
+const asksItsNetwork = `import json, os, urllib.request as http
+def one(): return 1
+def token(): return os.environ["FLOW_TOKEN"]
+def file(): return open(os.environ["CERT"]).read()
+def ask(method, body):
+    headers = {"Content-Type": "application/json", "Authorization": "Bearer " + token()}
+    try:
+        answer = json.load(http.urlopen(http.Request(f"http://{os.environ['FLOW_API']}/flow.v1.{method}", json.dumps(body).encode(), headers)))
+        return answer.get("user", "yes")
+    except http.HTTPError as refusal:
+        return refusal.code
+`
+
+// TestFunctionsHaveAnAccount: it runs what its privileges say, or else its owner's, and ends with its worker.
+func TestFunctionsHaveAnAccount(t *testing.T) {
+	l := newLab(t, 1, "--isolation", "none")
+	code := t.TempDir()
+	os.WriteFile(filepath.Join(code, "p.py"), []byte(asksItsNetwork), 0o600)
+	repository, err := MakeRepository(t.Context(), code, filepath.Join(t.TempDir(), "r"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := l.w.Nodes[0]
+	cli(t, l.w, node.Address(), "two\nlines", "add", "secret", "pem")
+	l.cli("add", "repository", repository)
+	l.cli("spawn", "-n", "p", "-g", repository, "-m", "p", "--secret-file", "CERT=pem")
+	l.gives("p.file", "[]", `"two\nlines"`)
+	const run, audit = `["Tasks/Submit", {"socket": "p.one"}]`, `["Access/ListAudit", {}]`
+	l.gives("p.ask", audit, `"yes"`) // an admin's code, as the node's user
+	l.cli("add", "privilege", "-p", "p", "-n", "LS_AUDIT")
+	l.gives("p.ask", `["Access/WhoAmI", {}]`, `"processor p"`)
+	l.gives("p.ask", audit, `"yes"`)
+	l.gives("p.ask", run, "403")
+	l.cli("delete", "privilege", "-p", "p", "-n", "LS_AUDIT")
+	l.cli("update", "processor", "p", "--apart", "yes")
+	l.gives("p.ask", run, `"yes"`)
+	l.gives("p.ask", audit, "403")
+
+	who := func(token string) (*messages.Identity, error) {
+		c, err := client.New(client.Options{Addresses: l.w.Addresses(), Token: strings.Trim(token, "\"\n")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		return c.WhoAmI(t.Context())
+	}
+	leaked := l.run("p.token", "[]", "finished").GetResult()
+	l.cli("proc", "stop", "p")
+	l.until("its token to end", soon, func() bool { _, err := who(leaked); return errors.Is(err, messages.Denied) })
+
+	printed, err := exec.Command(filepath.Join(l.w.Bin, "node"), "token", "--data", node.Data, "--api", node.Address(), "--user", "ann").Output()
+	if admin, refusal := who(string(printed)); err != nil || admin.GetUser() != "ann" || !slices.Contains(admin.Roles, "admin") {
+		t.Errorf("node token: %v %v %v", admin, err, refusal)
+	}
+}
