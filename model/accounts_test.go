@@ -16,8 +16,7 @@ func TestRightsThatChangedMeanwhileCount(t *testing.T) {
 		"role emptied":  &messages.Update{Kind: messages.Kind_KIND_ROLE, Name: "boss", Fields: []string{"role.privileges"}, Object: &messages.Object{Spec: &messages.Object_Role{Role: &messages.Role{}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := closedWith(t, messages.LevelAccounts-1)
-			w.raiseToAccounts()
+			w := closedWith(t, messages.LevelAccounts)
 			token := w.do(&messages.Create{Object: &messages.Object{Id: id("a"), Name: "a", Kind: messages.Kind_KIND_TOKEN,
 				Spec: &messages.Object_Token{Token: &messages.Token{User: id("user ann"), Hash: make([]byte, 32)}}}})
 			by := &messages.By{User: "ann", Token: "a", Checked: token.Object.Version}
@@ -33,16 +32,9 @@ func TestTheListOfRepositoriesWaitsForItsLevel(t *testing.T) {
 		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Repositories: []*messages.Repository{{Pattern: "https://host/*", Secret: "git"}}}}}}
 	w := closedWith(t, messages.LevelAccounts-1)
 	w.refused(list, messages.Unavailable, "level")
-	w.raiseToAccounts()
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelAccounts})
 	w.refused(list, messages.NotFound, "git")
 	w.do(&messages.Create{Object: &messages.Object{Id: id("git"), Name: "git", Kind: messages.Kind_KIND_SECRET, Spec: &messages.Object_Secret{Secret: &messages.Secret{Sealed: []byte("x")}}}})
 	w.do(list)
 	w.refused(&messages.Delete{Kind: messages.Kind_KIND_SECRET, Name: "git"}, messages.Conflict, "https://host/*")
-}
-
-func (w *world) raiseToAccounts() {
-	info := nodeInfo("a", 9, 2)
-	info.FeatureLevel = messages.LevelAccounts
-	w.do(&messages.NodeUp{Node: info})
-	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelAccounts})
 }
