@@ -34,3 +34,14 @@ test("a closed network asks who one is, offers what they may, and lets them out"
   assert.equal(await page.evaluate(() => document.cookie), "");
   await page.context().close();
 });
+
+test("a code behind the address logs a browser in", async () => {
+  const { token } = await network.ask("Access/Login", { user: "ann", password: "correct horse" });
+  const headers = { "Content-Type": "application/json", Authorization: `Bearer ${token}` };
+  const answer = await fetch(`${network.url}/flow.v1.Access/AddToken`, { method: "POST", headers, body: '{"code": true}' });
+  const code = ((await answer.json()) as { token: string }).token;
+  const page = await visitor.visit(`${network.url}/ui/#code=${code}`);
+  await page.locator(".who summary", { hasText: "ann" }).waitFor();
+  assert.ok(!page.url().includes(code));
+  await page.context().close();
+});

@@ -1,11 +1,15 @@
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import { logIn, loginLife, token } from "../api/session";
 import { refresh, useLive } from "../live/live";
 import { Command, Problem } from "../look/parts";
 import { Text } from "../look/text";
 
-/** Login asks who one is: with a name and a password, or with a token. */
+/** The code that `flowcli web` has put behind the address. It is good once, so it leaves the address at once. */
+const codes = /^#code=(\w+)$/.exec(location.hash)?.slice(1) ?? [];
+if (codes.length > 0) history.replaceState(history.state, "", location.pathname + location.search);
+
+/** Login asks who one is: with a name and a password, or with a token. A code answers for them. */
 export function Login() {
   const [user, setUser] = useState("");
   const [password, setPassword] = useState("");
@@ -17,6 +21,10 @@ export function Login() {
     setError(undefined);
     work.then((fresh) => (logIn(fresh), refresh()), (e: unknown) => setError(told(e))).finally(() => setBusy(false));
   };
+  useEffect(() => {
+    const code = codes.pop();
+    if (code) enter(ask("Access/Login", { code }).then((made) => made.token ?? ""));
+  }, []);
   const byPassword = async (): Promise<string> => (await ask("Access/Login", { user, password, description: "web UI", lifetime: loginLife })).token ?? "";
   const byToken = async (): Promise<string> => {
     const before = token();
