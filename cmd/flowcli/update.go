@@ -24,10 +24,6 @@ updating one says what to do instead.`)
 			update.AddCommand(newUpdateSecret(c, t))
 			continue
 		}
-		if t.kind == messages.Kind_KIND_NETWORK {
-			update.AddCommand(newUpdateNetwork(c, t))
-			continue
-		}
 		update.AddCommand(newUpdateObject(c, t))
 	}
 	return update
