@@ -1,5 +1,5 @@
 # What bin/sim does when nobody says --flow: single calls, batches, calls that
-# are cancelled, and a diamond over two processors, one of whose sides fails
+# are cancelled, a workflow, and a diamond over two processors, one of whose sides fails
 # sometimes, and now and then for good.
 functions:
   - {name: do_something, takes: [message]}
@@ -32,5 +32,6 @@ calls:
   - {socket: sample.do_something, share: 1, batch: 5}
   - {socket: sample.slow, share: 2, cancel: true}
   - {socket: flow.split, share: 3}
+  - {workflow: {pipeline: [{parallel: [sample.do_something, sample.slow]}, {map: sample.do_something, concurrency: 1}]}, share: 1}
 pause: 400ms
 changers: 2
