@@ -45,7 +45,7 @@ func TestWorkflowIsShownAsItsTree(t *testing.T) {
 		{Id: "2", Flowparent: "w", Path: "1.0", State: "finished", Started: 1000},
 		{Id: "7", Flowparent: "w", Path: "1.2", State: "finished"},
 		{Id: "3", Flowparent: "w", Path: "1.1", State: "failed", Error: broken},
-		{Id: "4", Flowparent: "w", Path: "target.0", State: "running"},
+		{Id: "4", Flowparent: "w", Path: "target.0", State: "running", Waiting: "running on node a"},
 		{Id: "5", Flowparent: "other", Path: "target.1", State: "finished"},
 		{Id: "6", Flowparent: "w", Plug: "p", State: "failed", Error: broken},
 	})
@@ -56,7 +56,7 @@ func TestWorkflowIsShownAsItsTree(t *testing.T) {
 ├ 1     map b  1 finished, 1 taken over, 1 failed, 97 to come
 │ 1.1   failed: ValueError: no  (flowcli task show 3)
 └ target pipeline
-  ├ target.0 c  running; 3 of 9 done
+  ├ target.0 c  running on node a; 3 of 9 done
   └ target.1 d  not begun, and so 4 more, up to target.5`)
 	if len(info.Parts) != 9 || !maps.Equal(info.Parts[1].Counts, map[string]uint32{"finished": 1, "taken over": 1, "failed": 1, "to come": 97}) {
 		t.Errorf("its parts are %v", info.Parts)

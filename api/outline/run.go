@@ -88,9 +88,14 @@ func stepOf(call *messages.CallInfo) *step {
 	case call.Workflow != "":
 		s.detail = ", by a workflow of its own  (flowcli workflow show " + call.Workflow + ")"
 	case call.Finished != 0 && call.Started != 0:
-		s.detail = " in " + (time.Duration(call.Finished-call.Started) * time.Microsecond).Round(100*time.Microsecond).String()
+		took := (time.Duration(call.Finished-call.Started) * time.Microsecond).Round(100 * time.Microsecond)
+		if s.detail = " in " + took.String(); call.State != "finished" {
+			s.detail = " after " + took.String()
+		}
 	case call.State == "finished":
 		s.taken = call.Started == 0 && !call.IsWorkflow // no slot ran it: a rerun has copied its result
+	case strings.HasPrefix(call.Waiting, call.State+" "): // running on node …
+		s.detail = call.Waiting[len(call.State):]
 	case call.Waiting != "":
 		s.detail = ": " + call.Waiting
 	}

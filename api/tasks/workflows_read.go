@@ -49,7 +49,7 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	if !call.IsWorkflow {
 		return nil, messages.Errorf(messages.Invalid, op, m.Id, "it is a call of %s, and no workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
 	}
-	root, err := treeOf(op, call)
+	root, err := w.treeOf(ctx, op, call)
 	if err != nil {
 		return nil, err
 	}
@@ -70,18 +70,30 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	return connect.NewResponse(info), nil
 }
 
-// treeOf reads the document of a workflow. A member of a map and an on_error have none of their own.
-func treeOf(op string, call *messages.CallInfo) (*tree.Part, error) {
-	if given := call.GetArguments().GetPositional(); len(given) > 0 {
-		if root, err := tree.Read(given[0]); err == nil {
-			return root, nil
+// treeOf gives the tree of a workflow. That of an on_error stands in the document of the workflow that failed.
+func (w *Workflows) treeOf(ctx context.Context, op string, call *messages.CallInfo) (*tree.Part, error) {
+	if root := documentOf(call); root != nil {
+		return root, nil
+	}
+	if call.Flowparent != "" {
+		return nil, messages.Errorf(messages.Invalid, op, call.Id, "it is a member of a map").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
+	}
+	if failed, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: call.Parent, Arguments: true})); err == nil {
+		if root := documentOf(failed.Msg); root != nil && root.OnError != nil {
+			return root.OnError, nil
 		}
 	}
-	refusal := messages.Errorf(messages.Invalid, op, call.Id, "it is a part of workflow %s", call.Parent)
-	if call.Path == "" {
-		return nil, refusal.WithHint("flowcli ls call %s --graph", call.Id)
+	return nil, messages.Errorf(messages.Invalid, op, call.Id, "its tree is that of workflow %s, and cannot be read there", call.Parent).WithHint("flowcli ls call %s --graph", call.Id)
+}
+
+// documentOf reads the document that a workflow was sent as; nil: it has none of its own.
+func documentOf(call *messages.CallInfo) *tree.Part {
+	if given := call.GetArguments().GetPositional(); len(given) > 0 {
+		if root, err := tree.Read(given[0]); err == nil {
+			return root
+		}
 	}
-	return nil, refusal.WithHint("flowcli workflow show %s --path %s", call.Parent, call.Path)
+	return nil
 }
 
 // readSteps reads the calls of a run that the caller may see.

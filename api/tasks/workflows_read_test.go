@@ -33,7 +33,7 @@ func TestMembersComeWhileAWorkflowRunsAndAfterItFailed(t *testing.T) {
 	s.Quickstart(2)
 	s.RaiseLevel()
 	workflows, ctx := messagesconnect.NewWorkflowsClient(http.DefaultClient, s.URL), t.Context()
-	sent, err := s.Tasks.Submit(ctx, connect.NewRequest(&messages.RunRequest{Workflow: `{"parallel": [{"event": "go"}, "sample.do_something"]}`, Data: apitest.Data(`1.0`)}))
+	sent, err := s.Tasks.Submit(ctx, connect.NewRequest(&messages.RunRequest{Workflow: `{"parallel": [{"event": "go"}, "sample.do_something"], "on_error": {"event": "seen"}}`, Data: apitest.Data(`1.0`)}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,5 +66,10 @@ func TestMembersComeWhileAWorkflowRunsAndAfterItFailed(t *testing.T) {
 	info, err := workflows.Get(ctx, connect.NewRequest(&messages.GetWorkflowRequest{Id: id, Path: "1", Steps: true}))
 	if err != nil || len(info.Msg.Steps) != 1 || info.Msg.Parts[0].Call != info.Msg.Steps[0].Call {
 		t.Errorf("its part 1 is %v, %v", info, err)
+	}
+	failed, _ := messages.ParseCallID(id)
+	info, err = workflows.Get(ctx, connect.NewRequest(&messages.GetWorkflowRequest{Id: messages.StepID(failed, 0, 0, failed.Partition()).String()}))
+	if err != nil || info.Msg.Parts[0].State != "waiting" {
+		t.Errorf("its on_error is %v, %v", info, err)
 	}
 }

@@ -35,9 +35,27 @@ func (c *cli) callMeant(cmd *cobra.Command, given string) (string, error) {
 		return c.lastCall(cmd.Context(), net, onlyWorkflows)
 	}
 	if named, err := newestCall(cmd.Context(), net, &messages.ListCallsRequest{Workflows: true}, func(call *messages.CallInfo) bool { return call.Socket == given }); err == nil && named != nil {
-		return named.Id, nil
+		return wholeOf(cmd.Context(), net, named).Id, nil
 	}
 	return "", wrong
+}
+
+// wholeOf is the workflow that was sent, of a member of its maps: those bear its name.
+func wholeOf(ctx context.Context, net *client.Client, call *messages.CallInfo) *messages.CallInfo {
+	for call.Flowparent != "" {
+		around, err := net.GetCall(ctx, call.Flowparent, false)
+		if err != nil || !around.IsWorkflow {
+			break
+		}
+		call = around
+	}
+	return call
+}
+
+// isOnError says whether a workflow is the on_error of its parent, from whose ID its own follows.
+func isOnError(call *messages.CallInfo) bool {
+	parent, err := messages.ParseCallID(call.Parent)
+	return err == nil && messages.StepID(parent, 0, 0, parent.Partition()).String() == call.Id
 }
 
 // lastCall is the last that somebody sent: not what a plug, a step or a function made of it.
@@ -51,7 +69,7 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		owner = who.User
 	}
 	sent := func(call *messages.CallInfo) bool {
-		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 {
+		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 || isOnError(call) {
 			return false
 		}
 		if call.Parent == "" || !call.IsWorkflow {

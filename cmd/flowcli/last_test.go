@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // TestTheLastCallNeedsNoID: it is the last that this user sent, whatever that set off and others did since.
@@ -38,6 +40,24 @@ func TestTheLastCallNeedsNoID(t *testing.T) {
 		c.Owner = "somebody"
 	}
 	complains(t, s.run("task", "result", "last"), 3, "flowcli ls calls")
+}
+
+// TestAWorkflowIsMeantAndNotWhatItBegan: members of its maps and its on_error are later workflows.
+func TestAWorkflowIsMeantAndNotWhatItBegan(t *testing.T) {
+	f := callsIn("failed", "finished", "finished")
+	for i, c := range f.calls {
+		c.Owner, c.Received, c.IsWorkflow, c.Socket = "joe", int64(i), true, "nightly"
+	}
+	sent, member, onError := f.calls[0], f.calls[1], f.calls[2]
+	id, _ := messages.ParseCallID(sent.Id)
+	member.Flowparent = sent.Id
+	onError.Id, onError.Parent, onError.Socket = messages.StepID(id, 0, 0, id.Partition()).String(), sent.Id, "nightly on_error"
+	s := newShell(t, f)
+	for _, name := range []string{"last", "nightly"} {
+		if r := s.run("workflow", "show", name); !strings.HasPrefix(r.out, sent.Id) {
+			t.Errorf("%s: %+v", name, r)
+		}
+	}
 }
 
 // TestTheOnlyModuleNeedsNoName: of those that are committed.
