@@ -62,7 +62,7 @@ func callColumns() []Column {
 		column("priority", "integer", "higher ones go first", func(c call) any { return c.Priority }),
 		column("tracking", "text", "the run: id of the call that began it", func(c call) any { return c.Tracking }, Equal),
 		column("parent", "text", "id of the call that caused it", func(c call) any { return c.Parent }),
-		column("taskparent", "text", "id of the call whose function sent it", func(c call) any { return c.Taskparent }),
+		column("taskparent", "text", "of a step of a workflow: id of the call whose result came in", func(c call) any { return c.Taskparent }),
 		column("flowparent", "text", "id of the workflow that it is a step of", func(c call) any { return c.Flowparent }),
 		column("plug", "text", "name of the plug that it came by", func(c call) any { return c.Plug }),
 		column("routing_key", "text", "of the publish that it came of", func(c call) any { return c.RoutingKey }),
