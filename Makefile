@@ -7,7 +7,7 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(shell git describe --always --dirty 2>/dev/null || echo dev)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test unit race packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test unit race packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -170,6 +170,15 @@ demo: build ## the main job on three nodes, one of them killed in the middle
 
 failover: build ## kills leaders, nodes and workers, has some sleep or cut off, and prints how soon work goes on; ONLY=two: one drill
 	$(GO) run ./sim/chaos/failover $(if $(ONLY),--only $(ONLY))
+
+image: build ## the container image as an OCI layout in bin/image, without an engine (mmdebstrap, umoci)
+	deploy/image.sh bin/image
+
+image-test: image ## the quickstart in that image, with the node as process 1 (as root)
+	deploy/image-test.sh bin/image
+
+release-data: build ## add what this build stores to testdata/releases/VERSION, which later builds must open
+	$(TEST) -count=1 -tags e2e -run '^TestReleasedDataOpenWhole$$' ./sim/chaos -args -release $(or $(VERSION),$(error name the release: make release-data VERSION=TAG))
 
 bench: build ## calls per second and latency beside the disk's own rate
 	$(GO) run ./bench
