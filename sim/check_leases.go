@@ -12,6 +12,7 @@ const (
 	promiseEpochs   = "a session that has ended takes no call and gives no result"
 	promiseFencing  = "the result of an attempt that is over does not count"
 	promiseCredits  = "a slot holds no more calls than it takes"
+	promiseAtOnce   = "no more slots of a processor hold calls than its concurrency"
 	promiseOwner    = "a call has one attempt that counts"
 	promiseAttempts = "attempts are numbered upwards"
 	promiseEnd      = "a call ends once"
@@ -26,6 +27,7 @@ type ledger struct {
 	slots   map[slotName]*ledgerSlot
 	calls   map[messages.CallID]*ledgerCall
 	ordered map[string]*ledgerOrder // by socket
+	most    map[string]int          // by processor: its concurrency; 0: the partition does not count
 	broken  []Violation
 }
 
@@ -61,7 +63,7 @@ type ledgerOrder struct {
 
 // checkLeases follows a partition's log.
 func checkLeases(all []done) []Violation {
-	l := &ledger{over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
+	l := &ledger{most: map[string]int{}, over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
 	for _, d := range all {
 		l.at = d.at
 		l.command(d.command, d.result.Reply)
@@ -107,11 +109,13 @@ func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 	}
 }
 
-// configure takes in which sockets are ordered, and that a processor has gone.
+// configure takes in which sockets are ordered, how many calls a processor may run, and that a processor has gone.
 func (l *ledger) configure(m proto.Message) {
 	switch m := m.(type) {
 	case *messages.ConfigureSocket:
 		l.order(m.Socket).on = m.Ordered
+	case *messages.ConfigureProcessor:
+		l.most[m.Processor] = int(m.Concurrency)
 	case *messages.RemoveProcessor:
 		for _, name := range sortedSlots(l.slots) {
 			if l.slots[name].processor == m.Processor {
@@ -234,6 +238,9 @@ func (l *ledger) start(m *messages.Start) {
 	if len(s.leases) >= s.window {
 		l.wrong(promiseCredits, "call %s is given to slot %s of session %s, which takes %d calls and holds %d", id, m.Slot, m.Session, s.window, len(s.leases))
 	}
+	if most := l.most[s.processor]; most > 0 && len(s.leases) == 0 && l.holders(s.processor) >= most {
+		l.wrong(promiseAtOnce, "call %s is given to slot %s, and %d others hold calls", id, m.Slot, l.holders(s.processor))
+	}
 	if c.lease != nil || c.ended {
 		l.wrong(promiseOwner, "call %s is started, attempt %d, and has ended (%v) or runs as attempt %d", id, m.Attempt, c.ended, c.attempt)
 	}
@@ -247,6 +254,16 @@ func (l *ledger) start(m *messages.Start) {
 	s.leases, c.lease, c.attempt = append(s.leases, lease), lease, m.Attempt
 	o.leases++
 	o.holder = id
+}
+
+// holders counts the slots of a processor that hold calls, cancelled ones included.
+func (l *ledger) holders(processor string) (n int) {
+	for _, s := range l.slots {
+		if s.processor == processor && len(s.leases) > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 func (l *ledger) ended(m *messages.Call) {

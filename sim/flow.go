@@ -32,24 +32,35 @@ func ReadFlow(path string) (*twin.Flow, error) {
 // ParseFlow reads what ReadFlow reads, from a text.
 func ParseFlow(text []byte) (*twin.Flow, error) {
 	var f twin.Flow
-	d := yaml.NewDecoder(bytes.NewReader(text))
+	var all yaml.Node
+	err := yaml.Unmarshal(text, &all)
+	own, composed := text, err == nil && isCompose(&all)
+	if composed {
+		own, err = ownPart(&all)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d := yaml.NewDecoder(bytes.NewReader(own))
 	d.KnownFields(true)
 	if err := d.Decode(&f); err != nil {
 		return nil, err
+	}
+	if composed {
+		if err := addComposed(&f, text); err != nil {
+			return nil, err
+		}
 	}
 	for i := range f.Plugs {
 		if f.Plugs[i].Type == "" {
 			f.Plugs[i].Type = messages.PlugTypes[0]
 		}
 	}
-	err := f.Validate()
+	err = f.Validate()
 	var wrong *twin.Mistake
 	if errors.As(err, &wrong) {
-		var all yaml.Node
-		if yaml.Unmarshal(text, &all) == nil {
-			if line := lineOf(&all, wrong.Word); line > 0 {
-				err = fmt.Errorf("line %d: %w", line, err)
-			}
+		if line := lineOf(&all, wrong.Word); line > 0 {
+			err = fmt.Errorf("line %d: %w", line, err)
 		}
 	}
 	return &f, err

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,20 @@ func TestFlowsThatAreKeptCanBeRead(t *testing.T) {
 	}
 	if _, err := ReadFlow(filepath.Join("..", "examples", "flows", "orders.yaml")); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAFileOfComposeIsAFlowWithItsFunctions(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join("..", "examples", "compose.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := ParseFlow(text); err == nil || !strings.Contains(err.Error(), `no function "later"`) {
+		t.Errorf("without functions: %v", err)
+	}
+	f, err := ParseFlow(append(text, "functions: [{name: later, takes: [x]}, {name: emit_one, takes: [x]}, {name: emit_two, takes: [x]}, {name: add_two, takes: [one, two]}]"...))
+	if err != nil || len(f.Sockets) != 5 || len(f.Plugs) != 4 || len(f.Calls) != 2 || f.Processors[0].Retries != 2 {
+		t.Errorf("it reads %+v, %v", f, err)
 	}
 }
 

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -124,7 +125,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 		m.kill()
 		w.record(m.name, m.boots, fmt.Sprintf("memory %d", m.memory))
 	}
-	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: inOrder(w.broken, Check(w.history), checkLogs(w.logs, w.history), checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history)),
+	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: inOrder(w.broken, Check(w.history), checkCPUs(o, w.script, w.history), checkLogs(w.logs, w.history), checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history)),
 		Faults: w.count, Script: w.script, Simulated: o.For, Took: time.Since(began), machines: w.machines}, ctx.Err()
 }
 
@@ -162,8 +163,8 @@ const leastCPUs = 2
 
 // nodeEnv is what every node is told.
 func (w *World) nodeEnv() [][2]string {
-	slots := w.options.Flow.Slots() // without a slot for each, a processor may wait for ever, as it should
-	cpus := max(leastCPUs, (slots+w.options.Nodes-1)/w.options.Nodes)
+	slots := w.options.Flow.Slots()
+	cpus := cmp.Or(w.options.Flow.CPUs, max(leastCPUs, (slots+w.options.Nodes-1)/w.options.Nodes))
 	env := [][2]string{{"SIM_ROLE", "node"}, {"SIM_CPUS", strconv.Itoa(cpus)}, {"SIM_LOG", w.options.Level}, {"SIM_SNAPSHOT", strconv.FormatInt(w.options.Snapshot, 10)},
 		{buggify.Variable, strings.Join(w.options.Buggify, ",")}}
 	if bug := plant.Planted(); bug != "" {

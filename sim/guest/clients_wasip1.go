@@ -44,6 +44,11 @@ func runClients() error {
 	for caller := range l.callers {
 		wait.Go(func() { l.call(ctx, caller) })
 	}
+	for _, s := range l.flow.Sockets {
+		if s.Backlog > 0 {
+			wait.Go(func() { l.fill(ctx, s) })
+		}
+	}
 	wait.Wait()
 	twin.Note("rested")
 	operator.end()
@@ -99,13 +104,16 @@ func (l load) prepare(ctx context.Context) error {
 
 func (l load) objects() []*messages.Object {
 	all := []*messages.Object{{Kind: messages.Kind_KIND_QUEUE, Name: queue, Spec: &messages.Object_Queue{Queue: &messages.Queue{}}}}
+	if slices.ContainsFunc(l.flow.Queues, func(q twin.Queue) bool { return q.Name == queue }) {
+		all = nil
+	}
 	for _, q := range l.flow.Queues {
 		all = append(all, &messages.Object{Kind: messages.Kind_KIND_QUEUE, Name: q.Name, Spec: &messages.Object_Queue{Queue: &messages.Queue{
 			Qtype: "fanout", MessageTtl: time.Duration(q.TTL).Milliseconds()}}})
 	}
 	for _, p := range l.flow.Processors {
 		all = append(all, &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Name: p.Name, Spec: &messages.Object_Processor{Processor: &messages.Processor{
-			Gitrepo: "https://example.org/code.git", Module: "code", Concurrency: p.Concurrency, Retries: p.Retries,
+			Gitrepo: "https://example.org/code.git", Module: "code", Concurrency: p.Concurrency, MinSlots: p.Min, Weight: p.Weight, Retries: p.Retries,
 			Retrydelay: time.Duration(p.RetryDelay).Milliseconds(), Timelimit: time.Duration(p.TimeLimit).Milliseconds()}}})
 	}
 	for _, s := range l.flow.Sockets {
@@ -156,6 +164,21 @@ func (l load) call(ctx context.Context, caller int) {
 	}
 	for _, id := range leading {
 		l.follow(ctx, last, id)
+	}
+}
+
+// fill sends a socket its backlog, and reads what became of each call.
+func (l load) fill(ctx context.Context, s twin.Socket) {
+	c := l.connect()
+	defer c.Close()
+	ids := l.batch(ctx, c, twin.Calls{Socket: s.Name, Batch: s.Backlog}, "backlog-"+s.Name)
+	if !s.Ordered && s.Ratelimit == "" { // their calls rightly wait beside idle CPUs
+		for _, id := range ids {
+			twin.Note(fmt.Sprintf("backlog %s %s", id, s.Name))
+		}
+	}
+	for _, id := range ids {
+		l.look(ctx, c, id)
 	}
 }
 

@@ -68,6 +68,9 @@ func (c *child) serve(q request, v Vice) (followed, lives bool) {
 	}
 	began := time.Now()
 	c.note(fmt.Sprintf("began %s %d", q.call, q.attempt))
+	if c.flow.CPUs > 0 {
+		c.note(fmt.Sprintf("runs %s %s", q.call, q.socket))
+	}
 	if !q.begun && !c.send(begunFrame(q.seq)) {
 		return false, c.leave(q)
 	}

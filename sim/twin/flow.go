@@ -27,6 +27,8 @@ type Flow struct {
 	Calls      []Calls     `json:"calls" yaml:"calls"`
 	Pause      Duration    `json:"pause" yaml:"pause"`       // the longest between two calls of a caller
 	Changers   int         `json:"changers" yaml:"changers"` // that change and read the model at the same time
+
+	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
 }
 
 // Function is one in every module. It gives back its name and its arguments,
@@ -45,6 +47,17 @@ type Processor struct {
 	Retries     int32    `json:"retries" yaml:"retries"`
 	RetryDelay  Duration `json:"retry_delay" yaml:"retry_delay"`
 	TimeLimit   Duration `json:"time_limit" yaml:"time_limit"` // of an attempt; 0: none
+
+	Min    int32  `json:"min,omitempty" yaml:"min"`
+	Weight *int32 `json:"weight,omitempty" yaml:"weight"`
+}
+
+// Share is the processor's weight, or the usual one.
+func (p Processor) Share() int32 {
+	if p.Weight == nil {
+		return 10
+	}
+	return *p.Weight
 }
 
 // Queue is what sockets are on; what is published to it goes to all of them.
@@ -65,6 +78,8 @@ type Socket struct {
 	Queue     string   `json:"queue" yaml:"queue"`         // empty: one that all of those share
 	Ratelimit string   `json:"ratelimit" yaml:"ratelimit"` // like 5/s; empty: none
 	Every     Duration `json:"every" yaml:"every"`         // it is called by a schedule, whole seconds apart; 0: it is not
+
+	Backlog int `json:"backlog,omitempty" yaml:"backlog"` // calls that are sent to it at the start
 }
 
 // Plug links two sockets.
@@ -134,6 +149,9 @@ func (f *Flow) Validate() error {
 	if f.Changers < 0 || f.Changers > maxChangers {
 		return fmt.Errorf("the flow has %d changers: want 0 to %d", f.Changers, maxChangers)
 	}
+	if f.CPUs < 0 || f.CPUs > maxParts {
+		return fmt.Errorf("the flow gives nodes %d CPUs: want 1 to %d", f.CPUs, maxParts)
+	}
 	if len(f.Calls) == 0 {
 		return fmt.Errorf("the flow has no calls: name at least one socket that is called")
 	}
@@ -172,6 +190,9 @@ func (f *Flow) Validate() error {
 		}
 		if !queues[s.Queue] || s.Every < 0 || time.Duration(s.Every)%time.Second != 0 {
 			return fmt.Errorf("socket %q: want a queue that the flow has, not %q, and whole seconds between ticks", s.Name, s.Queue)
+		}
+		if s.Backlog < 0 || s.Backlog > maxBatch {
+			return fmt.Errorf("socket %q: want a backlog up to %d", s.Name, maxBatch)
 		}
 		if s.Name == "" {
 			return fmt.Errorf("a socket of function %s has no name", s.Function)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -27,6 +28,7 @@ type request struct {
 	attempt   uint32
 	call      string
 	function  string
+	socket    string
 	arguments *messages.Arguments
 
 	begun    bool // the answer to the one before has said so
@@ -56,6 +58,7 @@ func readRequest(r io.Reader) (q request, err error) {
 	}
 	q.attempt = binary.BigEndian.Uint32(target)
 	q.function = string(target[targetHead : targetHead+function])
+	q.socket, _, _ = strings.Cut(string(target[targetHead+function:arguments]), "\x00") // a trace may follow
 	q.arguments, err = readArguments(target[arguments:])
 	return q, err
 }

@@ -1,0 +1,162 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/elasticcode/flow/sim/twin"
+)
+
+const (
+	promiseIdle   = "no call waits for 3 s beside a CPU that it could have"
+	promiseShares = "with full mailboxes, shares of the CPUs follow the weights"
+	promiseKept   = "CPUs that a processor keeps are not lent"
+	promiseHands  = "a CPU changes hands ten times a second at most"
+)
+
+const (
+	settledAfter = int64(3 * time.Second) // from when the objects are there: by then all nodes have joined and have their slots
+	idleAtMost   = int64(3 * time.Second)
+	sharesWithin = int64(30 * time.Second)
+	sharesOff    = 0.2
+	handsASecond = 10
+)
+
+// cpuUser is what the history says of one processor.
+type cpuUser struct {
+	twin.Processor
+	waiting, running int   // calls: of its backlog, and any
+	neglected        int64 // nanoseconds that its calls have waited beside a CPU
+	took             int64 // nanoseconds of CPU within sharesWithin
+	ranDry           bool  // within that time, its mailbox was empty
+}
+
+// cpuWatch follows who has the CPUs.
+type cpuWatch struct {
+	cpus     int // of all nodes
+	users    []*cpuUser
+	waits    map[string]*cpuUser   // by call
+	runs     map[string]*cpuUser   // by call
+	idle     map[string][]*cpuUser // by node: who had each of its idle CPUs last
+	hands    int                   // changes within sharesWithin
+	from, at int64                 // when judging begins, and how far it is; from is 0 before the objects are there
+	broken   []Violation
+}
+
+// checkCPUs judges runs of flows that say how few CPUs the nodes have. What it checks holds only while nothing goes wrong.
+func checkCPUs(o Options, script []Event, h History) []Violation {
+	if o.Flow.CPUs == 0 || len(script) > 0 || len(o.Buggify) > 0 {
+		return nil
+	}
+	w := &cpuWatch{cpus: o.Nodes * o.Flow.CPUs, waits: map[string]*cpuUser{}, runs: map[string]*cpuUser{}, idle: map[string][]*cpuUser{}}
+	bySocket := map[string]*cpuUser{}
+	for _, p := range o.Flow.Processors {
+		u := &cpuUser{Processor: p}
+		w.users = append(w.users, u)
+		for _, s := range o.Flow.Sockets {
+			if s.Processor == p.Name {
+				bySocket[s.Name] = u
+			}
+		}
+	}
+	for _, e := range h {
+		w.pass(e.At)
+		switch f := strings.Fields(e.Line); f[0] {
+		case "prepared":
+			w.from, w.at = e.At+settledAfter, e.At+settledAfter
+		case "backlog":
+			if w.runs[f[1]] == nil { // else it has begun before its sender heard of it
+				w.waits[f[1]] = bySocket[f[2]]
+				w.waits[f[1]].waiting++
+			}
+		case "runs":
+			w.begin(e, f[1], bySocket[f[2]])
+		case "done", "left":
+			w.runs[f[1]].running--
+			w.idle[e.Machine] = append(w.idle[e.Machine], w.runs[f[1]])
+		}
+	}
+	w.judgeShares()
+	return w.broken
+}
+
+// wrong notes the first breach of each promise.
+func (w *cpuWatch) wrong(promise, format string, args ...any) {
+	if !slices.ContainsFunc(w.broken, func(v Violation) bool { return v.Promise == promise }) {
+		w.broken = append(w.broken, Violation{promise, w.at, fmt.Sprintf(format, args...)})
+	}
+}
+
+func (w *cpuWatch) begin(e Entry, call string, u *cpuUser) {
+	if w.waits[call] != nil {
+		delete(w.waits, call)
+		u.waiting--
+	}
+	w.runs[call] = u
+	u.running++
+	idle := w.idle[e.Machine]
+	i := slices.Index(idle, u)
+	if i < 0 { // it takes the CPU that was left last, of those that nobody keeps
+		for j, other := range idle {
+			if other.Min == 0 && u.Min == 0 {
+				i = j
+			}
+		}
+		if i >= 0 && e.At >= w.from && e.At < w.from+sharesWithin {
+			w.hands++
+		}
+	}
+	if i >= 0 {
+		w.idle[e.Machine] = slices.Delete(idle, i, i+1)
+	}
+}
+
+// pass lets the time until the next line of the history go by.
+func (w *cpuWatch) pass(until int64) {
+	if w.from == 0 || until <= w.at {
+		return
+	}
+	least, most := 0, 0 // CPUs that are taken: the history does not say whether a call runs on a kept one
+	for _, u := range w.users {
+		least += max(u.running, int(u.Min))
+		most += min(u.running+int(u.Min), int(u.Concurrency))
+	}
+	if least > w.cpus {
+		w.wrong(promiseKept, "%d CPUs run calls or are kept, and there are %d", least, w.cpus)
+	}
+	counted := max(0, min(until, w.from+sharesWithin)-w.at)
+	for _, u := range w.users {
+		u.took += counted * int64(u.running)
+		u.ranDry = u.ranDry || counted > 0 && u.waiting == 0
+		u.neglected += until - w.at
+		if u.waiting == 0 || u.running >= int(u.Concurrency) || most >= w.cpus {
+			u.neglected = 0
+		}
+		if u.neglected >= idleAtMost {
+			w.wrong(promiseIdle, "%d calls of %s wait, and %d of %d CPUs are taken", u.waiting, u.Name, most, w.cpus)
+		}
+	}
+	w.at = until
+}
+
+// judgeShares compares the processors whose mailboxes were full all the time, and that could use each CPU.
+func (w *cpuWatch) judgeShares() {
+	full := slices.DeleteFunc(slices.Clone(w.users), func(u *cpuUser) bool { return u.ranDry || u.Min > 0 || int(u.Concurrency) < w.cpus || u.Share() == 0 })
+	if w.at < w.from+sharesWithin || len(full) < 2 {
+		return
+	}
+	var took, weights float64
+	for _, u := range full {
+		took, weights = took+float64(u.took), weights+float64(u.Share())
+	}
+	for _, u := range full {
+		if got, due := float64(u.took)/took, float64(u.Share())/weights; got < due*(1-sharesOff) || got > due*(1+sharesOff) {
+			w.wrong(promiseShares, "%s had %.2f of the CPU time, and %.2f were due", u.Name, got, due)
+		}
+	}
+	if seconds := int(sharesWithin / int64(time.Second)); w.hands > handsASecond*seconds*w.cpus {
+		w.wrong(promiseHands, "%d CPUs changed hands %d times in %d s", w.cpus, w.hands, seconds)
+	}
+}

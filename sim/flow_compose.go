@@ -1,0 +1,69 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/elasticcode/flow/api/compose"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/twin"
+)
+
+// ownSections are those that a flow adds to a file of `flowcli compose`.
+var ownSections = []string{"functions", "calls", "pause", "changers", "cpus"}
+
+// isCompose says whether a tree names a repository, as only files of `flowcli compose` do.
+func isCompose(n *yaml.Node) bool {
+	return n.Value == "gitrepo" || slices.ContainsFunc(n.Content, isCompose)
+}
+
+// ownPart is the text of the sections that compose does not know.
+func ownPart(document *yaml.Node) ([]byte, error) {
+	own := &yaml.Node{Kind: yaml.MappingNode}
+	for pair := range slices.Chunk(document.Content[0].Content, 2) {
+		if slices.Contains(ownSections, pair[0].Value) {
+			own.Content = append(own.Content, pair...)
+		}
+	}
+	return yaml.Marshal(own)
+}
+
+// addComposed adds to a flow what the simulator models of a file's objects. Without a section calls,
+// callers use each socket that no plug leads to.
+func addComposed(f *twin.Flow, text []byte) error {
+	objects, err := compose.Objects(string(text), ownSections...)
+	if err != nil {
+		return err
+	}
+	millis := func(n int64) twin.Duration { return twin.Duration(time.Duration(n) * time.Millisecond) }
+	for _, o := range objects {
+		switch o.Kind {
+		case messages.Kind_KIND_QUEUE:
+			f.Queues = append(f.Queues, twin.Queue{Name: o.Name, TTL: millis(o.GetQueue().GetMessageTtl())})
+		case messages.Kind_KIND_PROCESSOR:
+			p := o.GetProcessor()
+			f.Processors = append(f.Processors, twin.Processor{Name: o.Name, Concurrency: p.Concurrency, Min: p.MinSlots, Weight: p.Weight,
+				Retries: p.Retries, RetryDelay: millis(p.Retrydelay), TimeLimit: millis(p.Timelimit)})
+		case messages.Kind_KIND_SOCKET:
+			s := o.GetSocket()
+			f.Sockets = append(f.Sockets, twin.Socket{Name: o.Name, Processor: s.Processor, Function: s.Function, Queue: s.Queue,
+				Wait: s.Wait, Ordered: s.Ordered, Correlate: s.Correlate, Ratelimit: s.Ratelimit, Every: millis(1000 * s.Interval)})
+		case messages.Kind_KIND_PLUG:
+			p := o.GetPlug()
+			f.Plugs = append(f.Plugs, twin.Plug{Name: o.Name, From: p.Source, To: p.Target, Argument: p.Argument, Type: p.Type})
+		}
+	}
+	if len(f.Calls) > 0 {
+		return nil
+	}
+	f.Pause = cmp.Or(f.Pause, twin.Duration(time.Second))
+	for _, s := range f.Sockets {
+		if !slices.ContainsFunc(f.Plugs, func(p twin.Plug) bool { return p.To == s.Name }) {
+			f.Calls = append(f.Calls, twin.Calls{Socket: s.Name, Share: 1})
+		}
+	}
+	return nil
+}
