@@ -91,7 +91,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, res
 		return false
 	case at < 0:
 		if s.mayRead(w, r, e) {
-			refuse(w, http.StatusNotFound, "not_found", e.path+" has no function "+rest[0]+"; it has: "+cmp.Or(e.names(), "none that a socket stands for"))
+			refuse(w, http.StatusNotFound, "not_found", e.path+" has no function "+rest[0]+"; it has: "+cmp.Or(e.names(), "none")+". A function is served once it has a socket: flowcli add socket")
 		}
 	case len(rest) == 2:
 		if allows(w, r, http.MethodGet) {
@@ -173,7 +173,16 @@ func each(view kv.View, kind messages.Kind, filter model.Filter) iter.Seq[*messa
 func read(view kv.View, path string, processor *messages.Object) *endpoint {
 	e := &endpoint{path: path, processor: processor}
 	seen := map[string]bool{}
+	// The sockets that flowcli adds along with a path give way to those of people, which have their plugs and limits.
+	var own, added []*messages.Object
 	for o := range each(view, messages.Kind_KIND_SOCKET, model.Filter{Processor: processor.Id}) {
+		if o.Name == processor.Name+".http."+o.GetSocket().GetFunction() {
+			added = append(added, o)
+		} else {
+			own = append(own, o)
+		}
+	}
+	for _, o := range append(own, added...) {
 		name := o.GetSocket().GetFunction()
 		if seen[name] {
 			continue // the first by name

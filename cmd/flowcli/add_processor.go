@@ -34,6 +34,7 @@ flowcli add processor -n proc2 -g file:///srv/processors -m my.module -br develo
 			return err
 		}
 		c.tellLack(cmd.Context(), made.Object)
+		c.openEndpoint(cmd.Context(), made.Object)
 		return c.changed(made)
 	}
 	return cmd

@@ -80,6 +80,9 @@ func newUpdateObject(c *cli, t thing) *cobra.Command {
 		if p := updated.Object.GetProcessor(); slices.Contains(request.Fields, "processor.hasapi") && !p.GetHasapi() && p.GetEndpoint() != "" {
 			c.notef("its functions are still served at %s; --endpoint '' ends that", p.GetEndpoint())
 		}
+		if slices.Contains(request.Fields, "processor.hasapi") || slices.Contains(request.Fields, "processor.endpoint") {
+			c.openEndpoint(cmd.Context(), updated.Object)
+		}
 		return c.changed(updated)
 	}
 	return cmd
