@@ -310,6 +310,9 @@ func (p *loop) exited(e Exited) {
 			l.end(e)
 		}
 	}
+	if len(o.lanes) > 0 { // idle ones, for which the next would be started at once
+		o.pause()
+	}
 }
 
 // pause has no process started for a while, when the next would probably end as the last one did.

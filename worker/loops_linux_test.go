@@ -81,3 +81,16 @@ func TestAProcessThatDiesIdle(t *testing.T) {
 		t.Error("another one is being started")
 	}
 }
+
+// TestTheOnlyProcessDoesNotStart, and is not tried again at once: an idle lane stays, and would ask for it without end.
+func TestTheOnlyProcessDoesNotStart(t *testing.T) {
+	o, _ := group(t)
+	p := &loop{of: o, runs: map[running]*Lane{}}
+	o.all = []*loop{p}
+	p.heard([]Event{Exited{Reason: "the node is stopping"}})
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.all) != 0 {
+		t.Error("another one is being started")
+	}
+}
