@@ -133,4 +133,5 @@ func TestClosingIsForetoldAndLeavesOwnersTheirs(t *testing.T) {
 	}
 	s.answers(tokenOf("admin"), "Access/Can", `{"user": "ann", "right": "DELETE_QUEUE", "on": "hers"}`, 200, "ann owns")
 	s.answers("proc1:old", "Tasks/Submit", emitOne, 200, "")
+	s.answers(tokenOf("owner"), "Objects/Update", ofProc1("requirements", `"more"`), 200, `"apart":true`)
 }

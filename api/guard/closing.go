@@ -78,7 +78,22 @@ func (g *Guard) PrepareClosing(ctx context.Context) error {
 	for _, o := range processors {
 		err = errors.Join(err, g.conceal(ctx, o))
 	}
-	return err
+	return errors.Join(err, g.keepApart(ctx))
+}
+
+// keepApart has code run apart from now on that is not from an admin. Else each owner could run code as the node's user, who
+// may do everything.
+func (g *Guard) keepApart(ctx context.Context) error {
+	network := ""
+	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		network, _, _ = model.Network(view)
+		return nil
+	})
+	if err != nil || g.level(ctx) < messages.LevelAccounts {
+		return err
+	}
+	return g.propose(ctx, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: network, Fields: []string{"network.apart"},
+		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Apart: true}}}})
 }
 
 func (g *Guard) conceal(ctx context.Context, o *messages.Object) error {

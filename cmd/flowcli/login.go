@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 
@@ -64,6 +65,9 @@ func (c *cli) loginAt(ctx context.Context, text string) (err error) {
 	}
 	c.api = "https://" + credentials.Host(address)
 	if c.authority, err = credentials.FetchAuthority(ctx, address, hash); err != nil {
+		if errors.As(err, new(*net.OpError)) {
+			return messages.Errorf(messages.Unavailable, "log in at", address, "%v", err).WithHint("check that the node runs, and that this machine reaches its port")
+		}
 		return messages.Errorf(messages.Denied, "log in at", address, "%v", err).WithHint("ask an admin for the address that flowcli whoami prints")
 	}
 	return nil

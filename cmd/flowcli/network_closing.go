@@ -12,9 +12,9 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// withClosing lets "update network" go without a name, and say what closing the network would break.
-func withClosing(c *cli, update *cobra.Command) *cobra.Command {
-	cmd, _, _ := update.Find([]string{"network"}) // it is one of things
+// newUpdateNetwork updates the network, which needs no name, or says what closing it would break.
+func newUpdateNetwork(c *cli, t thing) *cobra.Command {
+	cmd := newUpdateObject(c, t)
 	cmd.Example += "\nflowcli update network --access closed --dry-run"
 	dry := cmd.Flags().Bool("dry-run", false, "with --access closed: change nothing, and list what would stop working")
 	change := cmd.RunE
@@ -34,7 +34,7 @@ func withClosing(c *cli, update *cobra.Command) *cobra.Command {
 		}
 		return change(cmd, args)
 	}
-	return update
+	return cmd
 }
 
 func (c *cli) checkClosing(ctx context.Context) error {

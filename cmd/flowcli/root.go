@@ -69,7 +69,7 @@ flowcli -o json ls calls`,
 		grouped(groupRun, newSpawn(c), newDev(c), newRun(c), newTask(c), newWorkflow(c), newRerun(c), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c))...,
 	)
 	root.AddCommand(
-		grouped(groupObjects, newAdd(c), withClosing(c, newUpdate(c)), newDelete(c), newLs(c), newExplain(c), newSQL(c), newCompose(c))...,
+		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newExplain(c), newSQL(c), newCompose(c))...,
 	)
 	root.AddCommand(
 		grouped(groupNetwork, newNetwork(c), newDoctor(c), newBackup(c), newUpgrade(c), newNode(c), newWhoami(c), newCan(c), newLogin(c), newLogout(c), newToken(c))...,

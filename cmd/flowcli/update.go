@@ -24,6 +24,10 @@ updating one says what to do instead.`)
 			update.AddCommand(newUpdateSecret(c, t))
 			continue
 		}
+		if t.kind == messages.Kind_KIND_NETWORK {
+			update.AddCommand(newUpdateNetwork(c, t))
+			continue
+		}
 		update.AddCommand(newUpdateObject(c, t))
 	}
 	return update
