@@ -37,7 +37,7 @@ class Retry extends Error {
 
 const NONE = Buffer.alloc(0);
 const CLEANS_UP = 1000; // milliseconds for a function that was told to end, before the node ends it
-const TURN = 10; // milliseconds of calls after which the event loop gets a turn
+const TURN = 100; // milliseconds of calls after which the event loop gets a turn
 const exit = process.exit;
 /**
  * Runs all ticks and promise callbacks that are due. Should Node.js drop it (https://nodejs.org/api/deprecations.html#DEP0134),
