@@ -152,7 +152,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewOperationsHandler(operations.New(cluster, replica, config.Backup), options...))
 	paths.service(messagesconnect.NewAccessHandler(guard.Service(), options...))
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), options...))
-	paths.endpoints = endpoints.New(reader, paths.mux).Serve
+	paths.endpoints = endpoints.New(reader, guard, paths.mux).Serve
 	addHealth(paths, config)
 	addUI(paths, config.UI)
 	memory := admission.NewBudget()

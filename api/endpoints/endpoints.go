@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/elasticcode/flow/api/backend"
+	"github.com/elasticcode/flow/api/guard"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
@@ -21,6 +22,7 @@ import (
 // Service finds endpoints in the model.
 type Service struct {
 	reads *backend.Reader
+	guard *guard.Guard
 	api   http.Handler // where the methods of the API are
 
 	mu      sync.Mutex
@@ -29,7 +31,9 @@ type Service struct {
 }
 
 // New serves endpoints by a handler that has the API's methods.
-func New(reads *backend.Reader, api http.Handler) *Service { return &Service{reads: reads, api: api} }
+func New(reads *backend.Reader, guard *guard.Guard, api http.Handler) *Service {
+	return &Service{reads: reads, guard: guard, api: api}
+}
 
 // endpoint is a processor at a path.
 type endpoint struct {

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // callHeader names the call that an answer is of.
@@ -23,10 +24,9 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 		refuseBody(w, err)
 		return
 	}
-	if wrong := f.check(arguments); wrong != nil {
-		if s.mayRead(w, r, e) {
-			writeJSON(w, http.StatusBadRequest, map[string]string{"code": "invalid_argument", "argument": wrong.parameter.Name, "message": wrong.Error()})
-		}
+	// A caller who may not run the function learns nothing of its types: the API refuses the request below.
+	if wrong := f.check(arguments); wrong != nil && s.guard.Allow(r.Context(), messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: f.socket}) == nil {
+		writeJSON(w, http.StatusBadRequest, map[string]string{"code": "invalid_argument", "argument": wrong.parameter.Name, "message": wrong.Error()})
 		return
 	}
 	m := &messages.RunRequest{Socket: f.socket, Id: r.Header.Get("Idempotency-Key"), Named: map[string]string{}}
