@@ -16,6 +16,7 @@ type Assignments struct {
 	Standby     []*messages.Object // processors whose environments are prepared beforehand
 	Lends       bool               // those get spare slots, for calls that find no CPU where their slots are
 	Packed      map[string]bool    // by id: processors that get spare slots only where they are placed
+	Memory      int64              // bytes of the node; 0: not known
 }
 
 // Assignment is one deployment and its processor.
@@ -44,7 +45,11 @@ func (a *Assignments) spare(o *messages.Object, cpus, waiting int) int {
 	if !a.Lends || a.Drained || !p.Proven || p.BuiltinEcho {
 		return 0
 	}
-	n := min(int(p.Concurrency), max(min(cpus, 1), cpus*wholeCPU/termsOf(p).size)+waiting)
+	fit := max(min(cpus, 1), cpus*wholeCPU/termsOf(p).size)
+	if p.Memory > 0 && a.Memory > 0 {
+		fit = int(min(int64(fit), a.Memory/p.Memory))
+	}
+	n := min(int(p.Concurrency), fit+waiting)
 	for i := range a.Assignments {
 		if d := &a.Assignments[i]; d.Processor.Id == o.Id {
 			return max(n-d.slots(), 0)

@@ -62,3 +62,14 @@ func TestAWorkerThatStartsAboveItsLimitIsNotReplacedForEachCall(t *testing.T) {
 		}
 	})
 }
+
+func TestSpareSlotsAreThoseThatCouldRun(t *testing.T) {
+	p := &messages.Object{Id: "p", Spec: &messages.Object_Processor{Processor: &messages.Processor{Proven: true, Concurrency: 8, Memory: 4}}}
+	a := Assignments{Lends: true, Memory: 10}
+	if got := a.spare(p, 4, 0); got != 2 {
+		t.Errorf("%d spare slots where the memory holds 2", got)
+	}
+	if a.Packed = map[string]bool{"p": true}; a.spare(p, 4, 0) != 0 {
+		t.Error("an EFFICIENT processor has spare slots where it is not placed")
+	}
+}

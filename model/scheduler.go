@@ -72,11 +72,12 @@ func (c *change) checkPlacing(op string, o *messages.Object, fields []string) *m
 		p.Scheduler = of.Name
 	}
 	if p.Prefer != "" && slices.Contains(fields, "processor.prefer") {
-		preferred := find(c, messages.Kind_KIND_NODE, p.Prefer)
-		if preferred == nil {
+		switch preferred := find(c, messages.Kind_KIND_NODE, p.Prefer); {
+		case preferred != nil:
+			p.Prefer = preferred.Name
+		case c.together == nil: // a document may come from a network with other nodes
 			return missing(c, op, o.Name, messages.Kind_KIND_NODE, p.Prefer)
 		}
-		p.Prefer = preferred.Name
 	}
 	return checkStrategy(op, o.Name, cmp.Or(p.Strategy, placement.Balanced))
 }

@@ -141,7 +141,7 @@ func assignments(view kv.View, applied uint64, node messages.NodeID) actors.Assi
 	a := actors.Assignments{Version: applied, Standby: model.Candidates(view, node), Lends: model.Lends(view) && !model.IsPaused(view)}
 	a.Packed = model.Packed(view, a.Standby)
 	if self, ok := model.Get(view, messages.Kind_KIND_NODE, string(node)); ok {
-		a.Drained = !self.Enabled
+		a.Drained, a.Memory = !self.Enabled, self.GetNode().Memsize
 	}
 	for _, m := range model.Assignments(view, node) {
 		a.Assignments = append(a.Assignments, actors.Assignment{Processor: m.Processor, Next: m.Next, Deployment: m.Deployment})

@@ -16,6 +16,7 @@ processors:
     module: shop.mix
     scheduler: gpu
     strategy: EFFICIENT
+    prefer: elsewhere
 roles:
   - {name: billing, privileges: [RUN_TASK mix.*]}
 users:

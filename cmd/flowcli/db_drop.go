@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -18,14 +19,14 @@ var dropped = []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, 
 // newDrop deletes all that people made, for whoever names the network.
 func newDrop(c *cli, name string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, and cancel their calls", Args: atMostOne,
+		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, with their calls", Args: atMostOne,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	yes := cmd.Flags().Bool("yes", false, "do it, to the network whose name follows")
 	argv.Short(cmd.Flags(), "yes", "y")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*yes || len(args) == 0 {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would delete all objects but nodes, users and roles, and cancel their calls").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would delete all objects but nodes, users and roles, with their calls").
 				WithHint("make a backup, then add --yes NETWORK, with the name that flowcli network shows; to remove one thing, flowcli delete")
 		}
 		net, err := c.connect()
@@ -62,6 +63,14 @@ func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
 	text, err := json.Marshal(map[string]any{"remove": names})
 	if err != nil {
 		return err
+	}
+	for _, name := range names["sockets"] {
+		// Ended calls outlive their socket for as long as it kept them. One that is being deleted takes no change.
+		_, err := net.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_SOCKET, Name: name, Fields: []string{"socket.keep_age", "socket.dead_age"},
+			Object: &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{KeepAge: 1, DeadAge: 1}}}})
+		if err != nil && !errors.Is(err, messages.Conflict) {
+			return err
+		}
 	}
 	done, err := net.Apply(ctx, &messages.ComposeRequest{Text: string(text), Force: true})
 	if err != nil {

@@ -16,6 +16,11 @@ const (
 	concurrency = "processor.concurrency"
 )
 
+// placesSlots says whether a change of a field may leave a processor with fewer slots than it asks for.
+func placesSlots(field string) bool {
+	return slices.Contains([]string{concurrency, "processor.memory", "processor.scheduler", "processor.needs", "processor.hostname"}, field)
+}
+
 // maxOccupants bounds the processors that are named as having CPUs.
 const maxOccupants = 3
 
@@ -38,11 +43,13 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 		c.notef("processor %s: %s", o.Name, o.Message)
 		return
 	}
+	if has > 0 && p.Memory > 0 {
+		c.notef("processor %s asks for %d workers, and the CPUs and the memory of its nodes hold %d: start another node, or lower --memory", o.Name, p.Concurrency, has)
+		return
+	}
 	others := c.occupants(ctx, o)
 	var hint string
 	switch {
-	case has > 0 && p.Memory > 0:
-		hint = "a node takes as many workers as its CPUs and its memory hold: start another node, or lower --memory"
 	case has > 0:
 		hint = "start another node, or leave it: calls that wait for others' results need no CPU"
 	case len(others) == 0:

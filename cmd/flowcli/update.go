@@ -75,7 +75,7 @@ func newUpdateObject(c *cli, t thing) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if slices.Contains(request.Fields, concurrency) {
+		if slices.ContainsFunc(request.Fields, placesSlots) {
 			c.tellLack(cmd.Context(), updated.Object)
 		}
 		if slices.Contains(request.Fields, "socket.cron") || slices.Contains(request.Fields, "socket.interval") {

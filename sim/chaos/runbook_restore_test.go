@@ -21,7 +21,9 @@ func TestRunbooksOfGoingBack(t *testing.T) {
 	moment := time.Now().UTC().Format(time.RFC3339Nano)
 	hasWords(t, typeIn(t, w, "! flowcli db drop --yes another"), "this network is called flow")
 	typeIn(t, w, "flowcli db drop --yes flow")
-	eventually(t, "all to be gone", func() bool { return typeIn(t, w, "flowcli -o jsonl ls processors; flowcli -o jsonl ls queues") == "" })
+	eventually(t, "all to be gone", func() bool {
+		return typeIn(t, w, "flowcli -o jsonl ls processors; flowcli -o jsonl ls queues; flowcli -o jsonl ls calls") == ""
+	})
 
 	beside, err := New(w.Bin, t.TempDir(), 1)
 	succeeds(t, err)
