@@ -19,7 +19,7 @@ test("may I lose a node now: not after one was killed; and without a majority no
   await gamma.stop("SIGKILL");
   await page.getByText("2 nodes, none may be lost").waitFor({ timeout: within(5) });
   await beta.stop("SIGKILL");
-  await page.locator(".trouble", { hasText: /beta.*The object model/ }).waitFor();
+  await page.locator(".trouble", { hasText: /The object model.*beta/ }).waitFor();
   assert.match((await page.getByRole("button", { name: "Take out of service…", disabled: true }).first().getAttribute("title")) ?? "", /^Not now: /);
   await visitor.done(page);
   await network.stop("SIGKILL"); // it would try to hand over to the others

@@ -22,7 +22,7 @@ async function shoot(network: Network, prefix: string, views: Record<string, [pa
       if (!(prefix + view).match(only) || schemes.length === 0) continue;
       await page.setViewportSize({ width, height });
       await page.goto(`${network.url}/ui/${path}`);
-      await page.getByText("● live").waitFor();
+      await page.getByText(/● live|This network is closed/).waitFor();
       await page.locator(".coming, .to-come").first().waitFor({ state: "detached" });
       for (const step of steps) await step(page);
       await page.waitForTimeout(800); // for the small parts that follow a view's first answer
@@ -51,11 +51,15 @@ try {
     approval: [await call({ awaiting: true })], brokenflow: [await call({ workflows: true, states: ["failed"] })],
     compare: ["code?name=depot&compare=yes"], function: ["code?name=office&fn=sign"], writing: ["code?name=office&fn=sign", click("Edit")], patch: ["code?name=office&fn=sign", click("As a patch for git…")],
     publish: ["queues?name=news", click("Publish…"), fill("Routing key", "eu.new")], schedule: ["schedules", click("Schedule a socket…"), fill("When", "30 2 1 */3 *"), fill("Time zone", "Europe/Berlin")],
+    log: [`${await call({ socket: "shop.say" })}?tab=log`], send: [failed, click("Send again…")], correct: ["dead", click("Correct these…")],
     sure: ["nodes", click("Take out of service…")], keys: ["", press("?")], commands: ["calls", press("Control+k")], find: ["", fill("Find an id", "shop")],
   });
   await full.stop();
   await empty.start();
   await shoot(empty, "empty-", { ...plain, edit: ["flow?mode=edit"], nowhere: ["nowhere"] });
+  await empty.stop();
+  await empty.start("--local-trust=false");
+  await shoot(empty, "", { login: [""] });
 } finally {
   await Promise.all([browser.close(), full.remove(), empty.remove()]);
 }

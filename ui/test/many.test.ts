@@ -74,6 +74,19 @@ test("1,000 that failed are corrected and go again, each once, while others die"
   await visitor.done(page);
 });
 
+test("a failed call is selected in the list, and sent again once", async () => {
+  const { id } = await network.run("office.letter", '["selected"]');
+  const page = await visitor.visit(`${network.url}/ui/calls?run=${id}`);
+  await page.getByRole("checkbox").check();
+  await page.keyboard.press("r");
+  await page.getByRole("button", { name: "Send 1" }).click();
+  await page.getByText("1 of 1 sent again.").waitFor();
+  await page.getByRole("button", { name: "Close" }).first().click();
+  await page.keyboard.press("r");
+  await page.getByText("0 would be sent").waitFor();
+  await visitor.done(page);
+});
+
 test("what a new commit would change stands beside what runs", async () => {
   network.commit({ office: 'def letter(reason="nobody signed"):\n    return "signed"\n' }, "Sign letters");
   const page = await visitor.visit(`${network.url}/ui/code?name=office`);

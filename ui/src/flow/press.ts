@@ -18,7 +18,6 @@ export function pressOn(plug: FlowPlug, source: FlowSocket | undefined, target: 
   const room = Number(target?.maxLength ?? 0);
   const held = source?.oldest?.cause === "blocked" && source.oldest.target === target?.name;
   if (!target?.figures) return { waiting: 0, tone: "warn", text: "?" };
-  if (plug.argument && !target.arguments?.includes(plug.argument) && !target.takesAny) return { waiting, tone: "full", text: `✗ no ${plug.argument}` };
   if (held) return { waiting, tone: "full", text: `${waiting.toLocaleString()} · full` };
   const count = room && !input ? `${waiting.toLocaleString()} / ${room.toLocaleString()}` : waiting.toLocaleString();
   if (room && waiting >= room) return { waiting, tone: "full", text: `${count} · full` };

@@ -21,6 +21,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
   const latest = useLive("Tasks/ListCalls", { socket: name, rows: 6, results: true }, 2000);
   const blocked = socket?.oldest?.target && jamBehind(socket.oldest.target, flow.sockets ?? []);
   const { act, problem } = useAction();
+  const control = (action: string) => act(ask("Objects/Control", { processor: socket?.processor, action }));
   const action = socket?.status === "paused" ? "resume" : socket?.status === "stopped" ? "start" : "pause";
   return (
     <aside className="card">
@@ -51,7 +52,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
           Run…
         </Act>
         {socket && (
-          <Act right={`${action.toUpperCase()}_PROCESSOR`} on={socket.processor} title={`All sockets of the processor ${socket.processor}`} onClick={() => act(ask("Objects/Control", { processor: socket.processor ?? "", action }))}>
+          <Act right={`${action.toUpperCase()}_PROCESSOR`} on={socket.processor} title={`All sockets of the processor ${socket.processor}`} onClick={() => control(action)}>
             {action === "pause" ? "Pause" : "Go on"}
           </Act>
         )}
@@ -77,6 +78,9 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
               <Text>{socket.processor}</Text>
             </Link>{" "}
             <State of={socket.status} />
+            <Act right="EDIT_PROCESSOR_CODE" on={socket.processor} className="quiet" title="Read its code again, and start new workers" onClick={() => control("restart")}>
+              Restart
+            </Act>
           </dd>
           <dt>Queue</dt>
           <dd>

@@ -52,13 +52,14 @@ function Health({ network, lost, at }: { network: NetworkInfo | undefined; lost:
   const now = useNow(1000);
   if (!network) return <span className="health">{lost ? <b className="bad">no answer</b> : ""}</span>;
   const up = (network.nodes ?? []).filter((node) => node.status === "up" && !network.unreachable?.includes(node.name ?? "")).length;
+  const broken = network.groups?.some((group) => group.problem);
   const may = network.lossesTolerated ?? 0;
   return (
     <Link to={href("/nodes")} className="health" title={`as ${network.seenBy} sees it`}>
-      <span>
+      <span hidden={lost || broken}>
         {up} {up === 1 ? "node" : "nodes"}, {may === 0 ? "none" : may} may be lost
       </span>
-      {lost ? <b className="bad">✗ no answer for {lasting(Math.max(1000, Math.floor((now - at) / 1000) * 1000))}</b> : <b className="good">● live</b>}
+      {lost ? <b className="bad">✗ no answer for {lasting(Math.max(1000, Math.floor((now - at) / 1000) * 1000))}</b> : broken ? <b className="bad">✗ not all data are served</b> : <b className="good">● live</b>}
     </Link>
   );
 }

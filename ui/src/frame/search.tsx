@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { ask } from "../api/ask";
+import { ask, told } from "../api/ask";
 import type { Kind } from "../api/messages";
 import { Text } from "../look/text";
 import { go, href } from "../place";
@@ -27,7 +27,8 @@ async function find(text: string, signal: AbortSignal): Promise<Hit[]> {
   const call = idLike.test(text)
     ? ask("Tasks/GetCall", { id: text }, signal).then(
         (found) => [{ kind: "call", name: found.id ?? text, to: href(`/calls/${encodeURIComponent(found.id ?? text)}`) }],
-        () => [],
+        // Its page says how it ended, and how to keep calls for longer.
+        (e: unknown) => (told(e).info?.kind === "GONE" ? [{ kind: "dropped", name: text, to: href(`/calls/${text}`) }] : []),
       )
     : Promise.resolve([]);
   const keyed = ask("Tasks/FindCalls", { key: text }, signal).then(

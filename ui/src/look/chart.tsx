@@ -1,7 +1,8 @@
-import { useMemo, useState } from "react";
+import { useMemo } from "react";
 import type { History, Minute } from "../api/messages";
 import { useLive } from "../live/live";
 import { lasting, useNow } from "./time";
+import { choose, href, Link, usePlace } from "../place";
 
 const minute = 60_000;
 /** Ranges, each with the minutes that one bar sums up: some 60 bars are told apart. */
@@ -38,7 +39,8 @@ export function bars(data: History, now: number, minutes: number, each: number):
 
 /** Chart shows how many calls ended, and how many of them failed; and how long they waited and ran. */
 export function Chart({ socket = "", small = false }: { socket?: string; small?: boolean }) {
-  const [range, setRange] = useState(0);
+  const asked = usePlace().query.get("minutes");
+  const range = Math.max(0, ranges.findIndex(([, minutes]) => `${minutes}` === asked));
   const [, minutes = 60, each = 1] = ranges[range] ?? [];
   const now = useNow(20_000);
   const live = useLive("Objects/GetHistory", socket ? { socket } : {}, 10_000);
@@ -46,16 +48,17 @@ export function Chart({ socket = "", small = false }: { socket?: string; small?:
   if (!live.data) return null;
   const sum = (of: (bar: Bar) => number): number => all.reduce((total, bar) => total + of(bar), 0);
   const [ended, failed, attempts] = [sum((b) => b.finished + b.failed), sum((b) => b.failed), sum((b) => b.attempts)];
+  const calls = (state: string): string => href("/calls", { socket, state, since: `${all[0]?.from}000` });
   const mean = (of: (bar: Bar) => number): string => (attempts ? lasting(sum(of) / attempts / 1000) : "–");
   return (
     <figure className={small ? "chart small" : "chart"}>
       <figcaption>
-        <span>
+        <Link className="plain" to={calls("finished,failed,expired")}>
           <b>{ended.toLocaleString()}</b> ended
-        </span>
-        <span className={failed ? "bad" : "muted"}>
+        </Link>
+        <Link className={failed ? "bad" : "muted"} to={calls("failed,expired")}>
           <b>{failed.toLocaleString()}</b> failed
-        </span>
+        </Link>
         <span>
           waited <b>{mean((b) => b.waited)}</b>
         </span>
@@ -63,8 +66,8 @@ export function Chart({ socket = "", small = false }: { socket?: string; small?:
           ran <b>{mean((b) => b.ran)}</b>
         </span>
         <span className="segments" role="group" aria-label="Time">
-          {ranges.map(([name], i) => (
-            <button key={name} aria-pressed={i === range} onClick={() => setRange(i)}>
+          {ranges.map(([name, length], i) => (
+            <button key={name} aria-pressed={i === range} onClick={() => choose({ minutes: `${length}` }, true)}>
               {name}
             </button>
           ))}

@@ -3,7 +3,7 @@ import { ask, told, type Refusal } from "../api/ask";
 import type { CallInfo, Explanation, FlowSocket } from "../api/messages";
 import { asData, CallLink, ended, firstLine, SocketLink, stateOf, Where } from "../look/call";
 import { Act } from "../look/act";
-import { Copy, Problem, shellQuote, Shown, State } from "../look/parts";
+import { Copy, Empty, Problem, shellQuote, Shown, State } from "../look/parts";
 import { Text, Value } from "../look/text";
 import { between, Since, Time } from "../look/time";
 import { refresh, useLive } from "../live/live";
@@ -22,6 +22,16 @@ import { Traceback } from "../look/traceback";
 /** Call is one call: what became of it, attempt by attempt, and what it waits for. */
 export function Call({ id }: { id: string }) {
   const live = useLive("Tasks/GetCall", { id, arguments: true }, 1000);
+  const gone = live.error?.info;
+  if (gone?.kind === "GONE" && !live.data) {
+    return (
+      <Empty title="This call is no longer kept">
+        <p>{gone.reason}</p>
+        <p>{gone.hint}</p>
+        <Link to={href("/calls")}>See the calls that are</Link>
+      </Empty>
+    );
+  }
   return <Shown live={live}>{(call) => <Whole call={call} />}</Shown>;
 }
 

@@ -51,7 +51,7 @@ export function Calls() {
       <div className="filters">
         <div className="segments" role="group" aria-label="State">
           {["", "unfinished", ...states].map((s) => (
-            <button key={s} aria-pressed={s === state} onClick={() => choose({ state: s })}>
+            <button key={s} aria-pressed={state.split(",").includes(s)} onClick={() => choose({ state: s })}>
               {s || "all"}
             </button>
           ))}

@@ -105,7 +105,8 @@ function LastOne() {
 function Groups({ groups, since, more, act }: { groups: DeadGroup[]; since: string; more: boolean; act: DoTo }) {
   const open = usePlace().query.get("open");
   const keyed = groups.map((group) => ({ ...group, key: `${group.socket} ${group.type}` }));
-  const at = open ?? keyed[0]?.key;
+  const [first] = useState(keyed[0]?.key); // it stays open when another group outgrows it
+  const at = open ?? (groups.length === 1 ? keyed[0]?.key : first);
   return (
     <>
       {keyed.map((group) => (

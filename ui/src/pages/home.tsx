@@ -95,6 +95,7 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
             <span className="wrap">
               <SocketLink name={socket.name} />
               {jams.has(socket.name ?? "") && <span className="badge">bottleneck</span>}
+              {jams.size === 0 && sockets.length > 1 && socket === data.sockets?.[0] && <span className="badge">waits longest</span>}
               <br />
               <Text className="muted">{causeText(socket.oldest?.cause, socket.oldest?.text ?? "it was about to run when this was read")}</Text>
               {toGo(socket) && <span className="muted">; {toGo(socket)}</span>}

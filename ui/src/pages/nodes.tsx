@@ -15,6 +15,7 @@ import { sure } from "../look/sure";
 /** Nodes shows the machines, who has their slots, and where the data are. */
 export function Nodes() {
   const network = useLive("Objects/GetNetwork", {}, 3000);
+  const closed = useLive("Access/WhoAmI", {}, 30_000).data?.access === "closed";
   const placed = useLive("Objects/List", { kind: "KIND_DEPLOYMENT", rows: 1000 }, 3000);
   const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 1000 }, 3000);
   return (
@@ -36,7 +37,7 @@ export function Nodes() {
             </div>
             {data.nodes?.length === 1 && (
               <p className="muted">
-                One node keeps all data on one disk. Start two more on other machines, and any one may be lost: <Command>{`flow-node --join ${data.nodes[0]?.node?.gossipAddress ?? "HOST:7462"}`}</Command>
+                One node keeps all data on one disk. Start two more on other machines, and any one may be lost: <Command>{closed ? "flowcli node invite" : `flow-node --join ${data.nodes[0]?.node?.gossipAddress ?? "HOST:7462"}`}</Command>
               </p>
             )}
           </section>
@@ -67,7 +68,7 @@ function Machine({ node, others, lost, placed, processors }: { node: ObjectJSON;
   const slots = (placed.data?.objects ?? [])
     .filter((d) => d.deployment?.node === node.id)
     .flatMap((d) => Array.from({ length: d.deployment?.cpus ?? 0 }, () => processors.find((p) => p.id === d.deployment?.processor)?.name ?? "?"));
-  const free = placed.data && node.enabled ? Math.max(0, (spec.cpus ?? 0) - slots.length) : 0;
+  const free = placed.data && node.enabled && !lost && node.status === "up" ? Math.max(0, (spec.cpus ?? 0) - slots.length) : 0;
   const taken = new Map<string, number>();
   for (const name of slots) taken.set(name, (taken.get(name) ?? 0) + 1);
   // Slots say what they do now; who may not know sees only whose they are.
@@ -94,7 +95,7 @@ function Machine({ node, others, lost, placed, processors }: { node: ObjectJSON;
         )}
         <div className="actions">
           {node.status === "down" && <Act right="DELETE_NODE" on={node.name} onClick={forget}>Forget…</Act>}
-          <Act right="START_AGENT" on={node.name} onClick={() => (node.enabled ? sure(`Take ${node.name} out of service?`, follows, "Take it out", () => serve(false)) : serve(true))}>
+          <Act right="START_AGENT" hidden={node.status === "down" && node.enabled} on={node.name} onClick={() => (node.enabled ? sure(`Take ${node.name} out of service?`, follows, "Take it out", () => serve(false)) : serve(true))}>
             {node.enabled ? "Take out of service…" : "Take into service"}
           </Act>
         </div>
