@@ -250,6 +250,7 @@ test("a node that is gone is told, with the age of what is shown", async () => {
   await network.start();
   await page.getByText("● live").waitFor();
   await page.locator(".old").waitFor({ state: "detached" });
-  assert.equal(await page.getByText(/calls match/).textContent(), counted, "nothing is counted twice");
+  // Nothing is counted twice. The first answer may have fewer: a node lists calls while it still replays its log.
+  await page.getByText(counted ?? "?", { exact: true }).waitFor();
   await visitor.done(page, /ERR_CONNECTION/);
 });
