@@ -32,7 +32,7 @@ test("a call is found by its id, with its error, its log and its time line", asy
   const page = await visit("/ui/");
   await page.getByText("● live").waitFor();
   await page.keyboard.press("/");
-  await page.keyboard.type(failed.id ?? "");
+  await page.keyboard.insertText(failed.id ?? "");
   await page.locator("#hits button").first().waitFor();
   await page.keyboard.press("Enter");
   await page.getByText("ValueError: nobody signed").waitFor();
@@ -81,7 +81,7 @@ test("names, results and errors stay as they were typed, wherever they stand", a
   await shows("dead", seen);
   for (const view of ["flow", "flow?as=table", `flow?at=${encodeURIComponent(name)}`, "flow?mode=edit", "queues?name=orders", "changes"]) await shows(view, name);
   await page.keyboard.press("/");
-  await page.keyboard.type(name);
+  await page.keyboard.insertText(name);
   await page.locator("#hits button", { hasText: name }).first().waitFor();
   await network.ask("Objects/Delete", { kind: "KIND_SOCKET", name, force: true });
   await done(page);

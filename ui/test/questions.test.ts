@@ -42,8 +42,10 @@ test("where is a call, and what became of it: found by its id", async () => {
   const page = await visitor.visit(`${network.url}/ui/`);
   await page.getByText("● live").waitFor();
   await page.keyboard.press("/");
-  await page.keyboard.type(call.id ?? "");
-  await page.locator("#hits button").first().click();
+  await page.keyboard.insertText(call.id?.slice(0, 20) ?? "");
+  await page.locator("#hits").waitFor(); // half an id is a text, and no request that is refused
+  await page.keyboard.insertText(call.id?.slice(20) ?? "");
+  await page.getByRole("button", { name: `call ${call.id}` }).click();
   for (const text of ["ValueError: who knows", "attempt 1 on alpha", "Traceback"]) await page.getByText(text).first().waitFor({ timeout: within(5) });
   await visitor.done(page);
 });

@@ -19,7 +19,7 @@ const kinds: [Kind, string, (name: string) => string][] = [
   ["KIND_SINK", "sink", (name) => href("/sinks", { name })],
   ["KIND_NODE", "node", () => href("/nodes")],
 ];
-const idLike = /^[0-9a-f]{8}-?[0-9a-f-]{4,}$/i;
+const idLike = /^([0-9a-f]-?){32}$/i;
 const pause = 200;
 
 /** find looks for a call's id or key, and for names that contain the text. What calls hold is searched in a view of its own. */
