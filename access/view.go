@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -23,16 +22,17 @@ func Viewed(o *messages.Object, code, config bool) *messages.Object {
 		t.Gitrepo, t.Source, t.Code = "", "", ""
 	}
 	p := o.GetProcessor().ProtoReflect()
-	p.Range(func(f protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
+	fields := p.Descriptor().Fields()
+	for i := range fields.Len() {
+		f := fields.Get(i)
 		name := string(f.Name())
 		shown := config || slices.Contains(statusFields, name)
 		if slices.Contains(codeFields, name) || name == "resolved_commit" || name == "serving" {
 			shown = code
 		}
-		if !shown {
+		if !shown && p.Has(f) {
 			p.Clear(f)
 		}
-		return true
-	})
+	}
 	return o
 }
