@@ -87,7 +87,7 @@ export function EditCanvas({ sockets, plugs, places, byHand, picked, pick, place
     <Afar value={afar}>
       <div className="canvas editing" onDragOver={over} onDrop={dropped}>
         <ReactFlow
-          nodes={nodes} edges={edges} nodeTypes={nodeTypes} edgeTypes={edgeTypes} onNodesChange={change} onConnect={join} connectionRadius={30} selectNodesOnDrag={false} elevateNodesOnSelect={false}
+          nodes={nodes} edges={edges} nodeTypes={nodeTypes} edgeTypes={edgeTypes} onNodesChange={change} onConnect={join} connectionRadius={30} selectNodesOnDrag={false} elevateEdgesOnSelect={false}
           onEdgeClick={(_, edge) => pick({ section: "plugs", name: edge.id })} onEdgesChange={changeEdges}
           onPaneClick={() => pick(undefined)} deleteKeyCode={["Delete", "Backspace"]} onBeforeDelete={() => (picked && remove(picked), Promise.resolve(false))}
           onlyRenderVisibleElements={large} {...(large && { defaultViewport: cornerOf(places) })} minZoom={0.1} maxZoom={1.5} proOptions={{ hideAttribution: true }}

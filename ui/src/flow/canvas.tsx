@@ -85,7 +85,7 @@ function Picture({ flow, places, at, placing: { byHand, move, tidy } }: Drawn) {
         <ReactFlow
           {...all} nodeTypes={nodeTypes} edgeTypes={edgeTypes} nodesDraggable={mayMove} nodesConnectable={false} onlyRenderVisibleElements={large}
           minZoom={0.1} maxZoom={1.5} proOptions={{ hideAttribution: true }}
-          fitView={opening.fit} defaultViewport={opening.corner} fitViewOptions={sight} onNodesChange={change} selectNodesOnDrag={false} elevateNodesOnSelect={false} deleteKeyCode={null} edgesFocusable={false} onPaneClick={() => at && choose({ at: "" }, true)}
+          fitView={opening.fit} defaultViewport={opening.corner} fitViewOptions={sight} onNodesChange={change} selectNodesOnDrag={false} elevateEdgesOnSelect={false} deleteKeyCode={null} edgesFocusable={false} onPaneClick={() => at && choose({ at: "" }, true)}
         >
           <Background gap={24} />
           <Controls showInteractive={false} position="top-right" fitViewOptions={fitting} />

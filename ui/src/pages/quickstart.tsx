@@ -39,7 +39,7 @@ export function Quickstart() {
   return (
     <section className="quickstart">
       <h1>Run a function from a git repository</h1>
-      <p className="muted">This network is empty. Three fields lead to a first result; any repository with Python functions will do.</p>
+      <p className="muted">This network is empty. Three fields lead to a first result; any Python repository will do.</p>
       <ol>
         <li>
           <label>
