@@ -305,3 +305,11 @@ func TestACancelledMemberIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestARerunNeedsNothingOfAPartThatWasReplaced(t *testing.T) {
+	const tree = `{"pipeline":["fail","emit_one"],"or_else":"emit_two"}`
+	w := worldAt(t, messages.FeatureLevel)
+	help := starts(w.answer(starts(w.do(workflowOf(t, "first", tree, "7")))[0], messages.Outcome_BAD_RESULT))
+	w.answer(help[0], messages.Outcome_BAD_RESULT)
+	w.starts(w.again("second", "first", tree, "7", &messages.Rerun{}), "emit_two")
+}

@@ -86,7 +86,14 @@ func lost(ctx *apply.Context, m *messages.StartWorkflow, old *call.Record) *mess
 	if err != nil || old.Error == nil && len(m.Rerun.From) == 0 {
 		return nil // it was cancelled, or another tree failed
 	}
+	if len(m.Rerun.From) > 0 {
+		at = m.Rerun.From
+	}
 	for _, n := range workflow.Taken(m.Parts, m.Rerun, at[0].Part) {
+		// Replicas of releases before that level ask for these too, and all must refuse alike.
+		if ctx.Partition.Level >= messages.LevelStepOrigins && replaced(m.Parts, n, at[0].Part) {
+			continue
+		}
 		if messages.GroupID(m.Parts[n].Partition) != ctx.Group {
 			continue
 		}
@@ -97,6 +104,15 @@ func lost(ctx *apply.Context, m *messages.StartWorkflow, old *call.Record) *mess
 		}
 	}
 	return nil
+}
+
+// replaced says whether a step lies in a part whose or_else holds the later part. A rerun goes straight
+// to that or_else, and the step may never have run.
+func replaced(parts []*messages.Part, step, later uint32) bool {
+	for parts[step].End <= later && parts[step].Parent != step {
+		step = parts[step].Parent
+	}
+	return parts[step].Kind == messages.PartKind_PART_OR_ELSE
 }
 
 // Again runs the tree of a workflow that has failed once more, with arguments as Start takes
