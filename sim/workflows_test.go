@@ -225,7 +225,7 @@ func rerunOf(old messages.CallID) messages.CallID {
 }
 
 // recordsWithTaken gives all calls. A member of a map that a rerun takes over as a whole makes no calls, so
-// those that it made before count for the rerun.
+// those that it made before count for the rerun. So do failures that a part has dealt with, which are not tried again.
 func (w *workflowWalk) recordsWithTaken() []*messages.Call {
 	all := append(recordsOf(w.sides[0].state), recordsOf(w.sides[1].state)...)
 	for _, member := range all {
@@ -236,6 +236,18 @@ func (w *workflowWalk) recordsWithTaken() []*messages.Call {
 			if c.Socket != messages.WorkflowSocket && strings.HasPrefix(c.Step.Path+".", member.Step.Path+".") && rerunOf(messages.CallIDFrom(c.Tracking)) == messages.CallIDFrom(member.Tracking) {
 				c.Tracking = member.Tracking
 			}
+		}
+	}
+	made := map[string]bool{}
+	for _, c := range all {
+		if c.Socket != messages.WorkflowSocket {
+			made[string(c.Tracking)+c.Step.Path] = true
+		}
+	}
+	for _, c := range all {
+		run := messages.CallIDFrom(c.Tracking)
+		if again := rerunOf(run).Bytes(); w.trees[run] != nil && c.Socket != messages.WorkflowSocket && c.State != messages.CallState_FINISHED && !made[string(again)+c.Step.Path] {
+			c.Tracking = again
 		}
 	}
 	return all
