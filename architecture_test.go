@@ -173,7 +173,7 @@ var subjects = []string{"apply", "values", "retention", "plugs", "calls", "gates
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
 	for _, p := range list(t, "./flow/...") {
 		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "flow"), "/")
-		if name == "" || slices.Contains(subjects, name) {
+		if name == "" || name == "flowtest" || slices.Contains(subjects, name) {
 			continue
 		}
 		for _, imported := range p.Imports {

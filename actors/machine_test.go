@@ -10,6 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/retention"
+	"github.com/elasticcode/flow/flow/schedules"
+	"github.com/elasticcode/flow/flow/slots"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -106,18 +109,18 @@ func (r *realPartition) view() kv.View {
 }
 
 func (r *realPartition) Sessions() []string                { return flow.Sessions(r.view()) }
-func (r *realPartition) Leases(s string) []*messages.Start { return flow.Leases(r.view(), s) }
-func (r *realPartition) Aborts(s string) []*messages.Abort { return flow.Aborts(r.view(), s) }
+func (r *realPartition) Leases(s string) []*messages.Start { return slots.Leases(r.view(), s) }
+func (r *realPartition) Aborts(s string) []*messages.Abort { return slots.Aborts(r.view(), s) }
 func (r *realPartition) NextTimer() (int64, bool)          { return flow.NextTimer(r.view()) }
 func (r *realPartition) Schedules() []*messages.ScheduleState {
-	return flow.Schedules(r.view())
+	return schedules.List(r.view())
 }
 func (r *realPartition) Lookup(id messages.CallID) (*messages.Call, bool) {
 	return flow.GetCall(r.view(), id, false, time.Now().UnixMicro())
 }
 
 func (r *realPartition) Missing(op string, id messages.CallID) error {
-	return flow.Missing(r.view(), op, id)
+	return retention.Missing(r.view(), op, id)
 }
 
 func (r *realPartition) Ended(first messages.CallID, count int, known messages.Known) ([]*messages.Call, bool) {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/schedules"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -134,7 +135,7 @@ func TestOutageUnderEitherPolicy(t *testing.T) {
 				if got := nominals(calls); !slices.Equal(got, want) {
 					t.Fatalf("ticks %v, want %v", got, want)
 				}
-				if state := flow.Schedules(real.view())[0]; state.Skipped != uint64(9-len(want)) {
+				if state := schedules.List(real.view())[0]; state.Skipped != uint64(9-len(want)) {
 					t.Errorf("of 9 ticks %d made calls, and %d are counted as left out", len(want), state.Skipped)
 				}
 				for i, c := range calls {
@@ -179,7 +180,7 @@ func TestTickWhoseArgumentsDoNotFitIsLeftOut(t *testing.T) {
 		bad.Schedule.Data = []byte("bad")
 		real.command(bad)
 		time.Sleep(2500 * time.Millisecond)
-		state := flow.Schedules(real.view())[0]
+		state := schedules.List(real.view())[0]
 		if calls := real.ticks(); len(calls) != 0 || state.Skipped != 2 || state.Reason != "bad data" {
 			t.Errorf("%d calls were made; the schedule stands at %v", len(calls), state)
 		}
@@ -216,7 +217,7 @@ func TestScheduleGoesOnAfterAClockThatWasAhead(t *testing.T) {
 				real.command(socket)
 				time.Sleep(2*time.Minute + 30*time.Second)
 				w.leader.Following()
-				state := flow.Schedules(real.view())[0]
+				state := schedules.List(real.view())[0]
 				for i := range int64(2) {
 					tick := &messages.FireSchedule{Socket: "s", Since: state.Since, Nominal: state.Last + (60+i)*minute, Arguments: &messages.Arguments{}}
 					if i == 0 {
@@ -236,7 +237,7 @@ func TestScheduleGoesOnAfterAClockThatWasAhead(t *testing.T) {
 				if last := calls[len(calls)-1].Tick; time.Now().UnixMicro()-last > minute || len(calls) != 64 {
 					t.Errorf("%d minutes made %d calls, the last of minute %d", 64, len(calls), last/minute)
 				}
-				if state := flow.Schedules(real.view())[0]; state.Skipped != 0 {
+				if state := schedules.List(real.view())[0]; state.Skipped != 0 {
 					t.Errorf("%d ticks count as left out", state.Skipped)
 				}
 			})

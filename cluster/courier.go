@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/buggify"
-	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/outbox"
@@ -163,7 +163,7 @@ func (s *stream) carry(ctx context.Context) (delivered int, err error) {
 func (s *stream) carryValues(ctx context.Context, from, last uint64) (err error) {
 	var refs []messages.Reference
 	err = s.c.outbox.View(func(view kv.View, _ uint64) error {
-		refs = flow.Sent(view, s.to, from, last)
+		refs = values.Sent(view, s.to, from, last)
 		return nil
 	})
 	for _, ref := range refs {
@@ -178,7 +178,7 @@ func (s *stream) carryValues(ctx context.Context, from, last uint64) (err error)
 func (s *stream) chunkOf(ref messages.Reference) func(uint32) ([]byte, error) {
 	return func(i uint32) (data []byte, err error) {
 		err = s.c.outbox.View(func(view kv.View, _ uint64) error {
-			chunk := flow.Chunks(view, ref.Hash[:], i, 1)
+			chunk := values.Chunks(view, ref.Hash[:], i, 1)
 			if len(chunk) == 0 {
 				return fmt.Errorf("chunk %d of value %x is not in the outbox's group", i, ref.Hash)
 			}

@@ -1,13 +1,17 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
 	"github.com/elasticcode/flow/flow/apply"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/gates"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -36,7 +40,7 @@ func newBench(b *testing.B, pack int) *bench {
 // entry begins an entry.
 func (m *bench) entry() {
 	m.over = kv.NewOverlay(m.state)
-	m.step = apply.New(m.over, partitionOfTests, int64(1+m.n), &m.recent, gates.Deliver)
+	m.step = apply.New(m.over, Partition, int64(1+m.n), &m.recent, gates.Deliver)
 }
 
 func (m *bench) apply(c proto.Message) messages.Result {
@@ -44,7 +48,7 @@ func (m *bench) apply(c proto.Message) messages.Result {
 	if err != nil {
 		m.b.Fatal(err)
 	}
-	r, err := applyCommand(m.step, command)
+	r, err := flow.ApplyCommand(m.step, command)
 	if err != nil || r.Reply.Error != nil {
 		m.b.Fatal(err, r.Reply)
 	}
@@ -59,21 +63,17 @@ func (m *bench) apply(c proto.Message) messages.Result {
 func (m *bench) grant(slots int, window uint32) (started []*messages.Start) {
 	for i := range slots {
 		r := m.apply(&messages.Grant{Session: "0193a1b2-c3d4-7abc-9def-0123456789ad/1", Slot: fmt.Sprint(i), Processor: "0193a1b2-c3d4-7abc-9def-0123456789ab", Commit: "c1", Window: window, Node: "node-a"})
-		started = append(started, starts(r)...)
+		started = append(started, Starts(r)...)
 	}
 	return started
 }
 
 func (m *bench) enqueue(i int) []*messages.Start {
-	id := messages.NewCallID(fmt.Sprintf("%08x-%04x-7000-8000-%012x", i>>16, i&0xffff, i<<16), partitionOfTests, 0)
-	return starts(m.apply(&messages.Enqueue{Id: id.Bytes(), Socket: "0193a1b2-c3d4-7abc-9def-0123456789ac", Arguments: jsonArgs(`"some data that is about this long"`), Content: id.Bytes(), Owner: "ada"}))
+	id := messages.NewCallID(fmt.Sprintf("%08x-%04x-7000-8000-%012x", i>>16, i&0xffff, i<<16), Partition, 0)
+	return Starts(m.apply(&messages.Enqueue{Id: id.Bytes(), Socket: "0193a1b2-c3d4-7abc-9def-0123456789ac", Arguments: JSONArgs(`"some data that is about this long"`), Content: id.Bytes(), Owner: "ada"}))
 }
 
-func (m *bench) complete(s *messages.Start) []*messages.Start { return starts(m.apply(completeOf(s))) }
-
-func completeOf(s *messages.Start) *messages.Complete {
-	return &messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Outcome: messages.Outcome_OK, Result: []byte(`"TEXT:some data that is about this long"`), Started: 1, Ended: 1000}
-}
+func (m *bench) complete(s *messages.Start) []*messages.Start { return Starts(m.apply(CompleteOf(s))) }
 
 // BenchmarkCall measures a call's two commands: it takes a free credit as it
 // comes, and finishes.
@@ -133,11 +133,11 @@ func benchRow(b *testing.B, m *bench) {
 		batches := map[string]*messages.CompleteBatch{"0": {}, "1": {}}
 		for _, s := range started {
 			of := batches[s.Slot]
-			of.Completes = append(of.Completes, completeOf(s))
+			of.Completes = append(of.Completes, CompleteOf(s))
 		}
 		started = started[:0]
 		for _, slot := range []string{"0", "1"} {
-			started = append(started, starts(m.apply(batches[slot]))...)
+			started = append(started, Starts(m.apply(batches[slot]))...)
 		}
 	}
 }
@@ -149,13 +149,41 @@ func BenchmarkBlockCall(b *testing.B) {
 	b.ReportAllocs()
 	for i := range b.N {
 		if i%1000 == 0 {
-			batch := &messages.EnqueueBatch{First: id(fmt.Sprint(i)).Bytes(), Socket: "0193a1b2-c3d4-7abc-9def-0123456789ac"}
+			batch := &messages.EnqueueBatch{First: ID(fmt.Sprint(i)).Bytes(), Socket: "0193a1b2-c3d4-7abc-9def-0123456789ac"}
 			for range 1000 {
-				batch.Arguments = append(batch.Arguments, jsonArgs(`"some data that is about this long"`))
+				batch.Arguments = append(batch.Arguments, JSONArgs(`"some data that is about this long"`))
 			}
-			started = append(started, starts(m.apply(batch))...)
+			started = append(started, Starts(m.apply(batch))...)
 		}
 		next := m.complete(started[0])
 		started = append(started[1:], next...)
+	}
+}
+
+// BenchmarkDrop measures the tick that drops the most it may: 64 calls.
+func BenchmarkDrop(b *testing.B) {
+	m := newBench(b, 1)
+	m.grant(8, 2)
+	machine := &flow.Machine{Group: Partition}
+	tick, _ := messages.NewCommand(&messages.Tick{})
+	b.ReportAllocs()
+	for b.Loop() {
+		b.StopTimer()
+		for range retention.MaxSweep {
+			for _, s := range m.enqueue(m.n) {
+				m.complete(s)
+			}
+		}
+		m.n += int(retention.KeepAge / time.Microsecond)
+		b.StartTimer()
+		over := kv.NewOverlay(m.state)
+		if _, err := machine.Apply(over, 1, AMomentAgo+int64(m.n), tick); err != nil {
+			b.Fatal(err)
+		}
+		m.state.Commit(over)
+		m.entry()
+	}
+	if left := flow.Count(m.state, "").Total; left > retention.MaxSweep {
+		b.Fatalf("%d calls are left", left)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/flow/calls"
 	"github.com/elasticcode/flow/flow/gate"
 	"github.com/elasticcode/flow/flow/gates"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/flow/workflows"
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,7 +21,7 @@ func cancel(ctx *apply.Context, c *messages.Cancel) (*messages.Reply, *messages.
 	if a, ok := gate.Find(ctx.Tx, id); ok {
 		return gates.Cancel(ctx, a, c.Reason), nil
 	}
-	return nil, Missing(ctx.Tx, "cancel", id)
+	return nil, retention.Missing(ctx.Tx, "cancel", id)
 }
 
 func steer(ctx *apply.Context, c *messages.Steer) (*messages.Reply, *messages.Error) {
@@ -37,5 +38,5 @@ func onWorkflow(ctx *apply.Context, op string, b []byte, do func(call.Place) (*m
 	if place, ok := call.Find(ctx.Tx, id); ok {
 		return do(place)
 	}
-	return nil, Missing(ctx.Tx, op, id)
+	return nil, retention.Missing(ctx.Tx, op, id)
 }

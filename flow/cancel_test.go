@@ -1,105 +1,101 @@
-package flow
+package flow_test
 
 import (
 	"testing"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
-func (w *world) cancel(name string) messages.Result {
-	w.t.Helper()
-	return w.do(&messages.Cancel{Call: id(name).Bytes(), Reason: "not needed"})
-}
-
 func TestCancelledCallThatWaitsNeverRuns(t *testing.T) {
-	w := newWorld(t)
-	w.send("A", "a", "b")
-	r := w.cancel("a")
-	if c := r.Reply.GetCall().Call; c.State != isCancelled {
+	w := NewWorld(t)
+	w.Send("A", "a", "b")
+	r := w.Cancel("a")
+	if c := r.Reply.GetCall().Call; c.State != IsCancelled {
 		t.Errorf("answered %v", c)
 	}
-	if e := effectsOf[*messages.Ended](r.Effects); len(e) != 1 || e[0].Call.State != isCancelled {
+	if e := EffectsOf[*messages.Ended](r.Effects); len(e) != 1 || e[0].Call.State != IsCancelled {
 		t.Errorf("effects %v", r.Effects)
 	}
-	w.wantStarted(w.grant("n1/1", "0", 2), "b")
-	if c := w.is("a", isCancelled); c.Events[1].Name != "cancel" || c.Events[1].Note != "not needed" {
+	w.WantStarted(w.Grant("n1/1", "0", 2), "b")
+	if c := w.Is("a", IsCancelled); c.Events[1].Name != "cancel" || c.Events[1].Note != "not needed" {
 		t.Errorf("call is %v", c)
 	}
 }
 
 func TestCancelOfAnEndedCallChangesNothing(t *testing.T) {
-	w := newWorld(t)
-	w.grant("n1/1", "0", 1)
-	w.ok(w.one(w.send("A", "a"), "a"))
-	before := w.state.Clone()
-	r := w.cancel("a")
-	if c := r.Reply.GetCall().Call; c.State != isFinished || string(c.Result) != `"done"` || len(r.Effects) != 0 {
+	w := NewWorld(t)
+	w.Grant("n1/1", "0", 1)
+	w.Ok(w.One(w.Send("A", "a"), "a"))
+	before := w.State.Clone()
+	r := w.Cancel("a")
+	if c := r.Reply.GetCall().Call; c.State != IsFinished || string(c.Result) != `"done"` || len(r.Effects) != 0 {
 		t.Errorf("answered %v", r)
 	}
-	same(t, before, w.state)
+	Same(t, before, w.State)
 }
 
 func TestCancelOfARunningCallFreesTheSlotWhenItHasStopped(t *testing.T) {
-	w := newWorld(t)
-	w.grant("n1/1", "0", 1)
-	s := w.one(w.send("A", "a", "b"), "a")
-	r := w.cancel("a")
-	aborts := effectsOf[*messages.Abort](r.Effects)
-	if len(aborts) != 1 || aborts[0].Slot != "0" || aborts[0].Attempt != 1 || len(starts(r)) != 0 {
+	w := NewWorld(t)
+	w.Grant("n1/1", "0", 1)
+	s := w.One(w.Send("A", "a", "b"), "a")
+	r := w.Cancel("a")
+	aborts := EffectsOf[*messages.Abort](r.Effects)
+	if len(aborts) != 1 || aborts[0].Slot != "0" || aborts[0].Attempt != 1 || len(Starts(r)) != 0 {
 		t.Fatalf("effects %v", r.Effects)
 	}
-	w.is("a", isCancelled)
-	w.is("b", isQueued)
-	r = w.answer(s, messages.Outcome_RELEASED, func(c *messages.Complete) { c.Log = []byte("half way") })
-	if c := r.Reply.GetCompleted(); !c.Stale || c.State != isCancelled {
+	w.Is("a", IsCancelled)
+	w.Is("b", IsQueued)
+	r = w.Answer(s, messages.Outcome_RELEASED, func(c *messages.Complete) { c.Log = []byte("half way") })
+	if c := r.Reply.GetCompleted(); !c.Stale || c.State != IsCancelled {
 		t.Errorf("answered %v", c)
 	}
-	w.one(starts(r), "b")
-	if c := w.is("a", isCancelled); c.HasResult || string(c.Log) != "half way" {
+	w.One(Starts(r), "b")
+	if c := w.Is("a", IsCancelled); c.HasResult || string(c.Log) != "half way" {
 		t.Errorf("call is %v", c)
 	}
 }
 
 func TestWorkerKilledForACancelChargesNobody(t *testing.T) {
-	w := newWorld(t)
-	w.grant("n1/1", "0", 2)
-	s := w.send("A", "a", "b")
-	w.cancel("a")
-	if r := w.answer(s[0], messages.Outcome_CRASH); !r.Reply.GetCompleted().Stale || len(starts(r)) != 0 {
+	w := NewWorld(t)
+	w.Grant("n1/1", "0", 2)
+	s := w.Send("A", "a", "b")
+	w.Cancel("a")
+	if r := w.Answer(s[0], messages.Outcome_CRASH); !r.Reply.GetCompleted().Stale || len(Starts(r)) != 0 {
 		t.Errorf("answered %v", r)
 	}
-	if c := w.is("b", isQueued); c.Crashes != 0 {
+	if c := w.Is("b", IsQueued); c.Crashes != 0 {
 		t.Errorf("call is %v", c)
 	}
-	w.one(w.grant("n1/1", "0", 1), "b")
+	w.One(w.Grant("n1/1", "0", 1), "b")
 }
 
 func TestAbortEndsWithItsSession(t *testing.T) {
-	w := newWorld(t)
-	w.grant("n1/1", "0", 2)
-	w.send("A", "a", "b")
-	w.cancel("a")
-	w.do(&messages.EndSession{Session: "n1/1"})
-	if c := w.is("b", isQueued); c.Lost != 0 {
+	w := NewWorld(t)
+	w.Grant("n1/1", "0", 2)
+	w.Send("A", "a", "b")
+	w.Cancel("a")
+	w.Do(&messages.EndSession{Session: "n1/1"})
+	if c := w.Is("b", IsQueued); c.Lost != 0 {
 		t.Errorf("a call that never began was charged: %v", c)
 	}
-	w.is("a", isCancelled)
+	w.Is("a", IsCancelled)
 }
 
 func TestCancelledRetryDoesNotComeBack(t *testing.T) {
-	w := newWorld(t)
-	w.grant("n1/1", "0", 1)
-	w.answer(w.one(w.send("A", "a"), "a"), messages.Outcome_EXCEPTION)
-	w.cancel("a")
-	w.later(10 * second)
-	if e := w.ticks(); len(e) != 0 {
+	w := NewWorld(t)
+	w.Grant("n1/1", "0", 1)
+	w.Answer(w.One(w.Send("A", "a"), "a"), messages.Outcome_EXCEPTION)
+	w.Cancel("a")
+	w.Later(10 * Second)
+	if e := w.Ticks(); len(e) != 0 {
 		t.Errorf("ticks gave %v", e)
 	}
-	w.is("a", isCancelled)
+	w.Is("a", IsCancelled)
 }
 
 func TestCancelOfAnUnknownCallIsRefused(t *testing.T) {
-	w := newWorld(t)
-	w.refuse(messages.NotFound, "no such call", &messages.Cancel{Call: id("x").Bytes()})
-	w.refuse(messages.NotFound, "no such call", &messages.Cancel{})
+	w := NewWorld(t)
+	w.Refuse(messages.NotFound, "no such call", &messages.Cancel{Call: ID("x").Bytes()})
+	w.Refuse(messages.NotFound, "no such call", &messages.Cancel{})
 }

@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow/apply"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -67,14 +68,14 @@ func (e *episode) one(n int) bool { return e.rng.IntN(n) == 0 }
 
 func (e *episode) someCall() messages.CallID {
 	if len(e.oracle.calls) == 0 || e.one(20) {
-		return id("unknown")
+		return ID("unknown")
 	}
 	return e.oracle.calls[e.rng.IntN(len(e.oracle.calls))].id
 }
 
 func (e *episode) arguments() *messages.Arguments {
 	if e.one(40) {
-		return jsonArgs(`"` + strings.Repeat("x", 70<<10) + `"`)
+		return JSONArgs(`"` + strings.Repeat("x", 70<<10) + `"`)
 	}
 	return &messages.Arguments{Positional: [][]byte{e.oneArgument()}}
 }
@@ -93,7 +94,7 @@ func (e *episode) newID(of int) messages.CallID {
 	if n%2 == 0 {
 		return messages.NewCallID(fmt.Sprint(n), e.group, 0)
 	}
-	return e.timedID(aMomentAgo/1000+int64(n/4), n)
+	return e.timedID(AMomentAgo/1000+int64(n/4), n)
 }
 
 func (e *episode) timedID(at int64, n int) messages.CallID {
@@ -104,7 +105,7 @@ func (e *episode) timedID(at int64, n int) messages.CallID {
 // freshID is the id of a call that a client makes now, with some others.
 func (e *episode) freshID() messages.CallID {
 	e.fresh++
-	return e.timedID(aMomentAgo/1000+int64(100+e.fresh/16), 1000+e.fresh)
+	return e.timedID(AMomentAgo/1000+int64(100+e.fresh/16), 1000+e.fresh)
 }
 
 func (e *episode) enqueue() proto.Message {
@@ -200,7 +201,7 @@ func (e *episode) completeBatch() proto.Message {
 
 func (e *episode) complete() *messages.Complete {
 	if len(e.started) == 0 {
-		return &messages.Complete{Session: "n1/1", Slot: "0", Call: id("unknown").Bytes(), Attempt: 1, Outcome: messages.Outcome_OK}
+		return &messages.Complete{Session: "n1/1", Slot: "0", Call: ID("unknown").Bytes(), Attempt: 1, Outcome: messages.Outcome_OK}
 	}
 	s := e.started[max(0, len(e.started)-1-e.rng.IntN(5))]
 	if e.one(4) {
@@ -266,10 +267,10 @@ func (e *episode) configureSocket(id string) proto.Message {
 		c.MaxLengthBytes = int64(1 + e.rng.IntN(20))
 	}
 	if e.one(2) {
-		c.Schedule = &messages.Schedule{Interval: second * int64(1+e.rng.IntN(2)), On: !e.one(4), Overlap: e.pick("", "queue", "skip"), Owner: "ada"}
+		c.Schedule = &messages.Schedule{Interval: Second * int64(1+e.rng.IntN(2)), On: !e.one(4), Overlap: e.pick("", "queue", "skip"), Owner: "ada"}
 	}
 	if e.one(5) {
-		c.Retries = proto32(int32(e.rng.IntN(3)))
+		c.Retries = Int32(int32(e.rng.IntN(3)))
 	}
 	c.Ratelimit, c.NoRetry = e.limit(), e.finals()
 	return c

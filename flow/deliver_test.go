@@ -1,10 +1,12 @@
-package flow
+package flow_test
 
 import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/outbox"
@@ -19,38 +21,38 @@ func delivery(seq uint64, m proto.Message) *messages.Deliver {
 }
 
 func TestDeliveredCommandIsAppliedOnceAndInOrder(t *testing.T) {
-	w := newWorld(t)
+	w := NewWorld(t)
 	configure := &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"}
-	w.refuse(messages.Conflict, "0 is the last applied", delivery(2, configure))
-	w.do(delivery(1, configure))
-	w.wantHeld("B", 0, true)
-	w.do(delivery(2, &messages.RemoveSocket{Socket: "B"}))
-	before := w.state.Clone()
-	w.do(delivery(1, configure)) // once more, and late
-	same(t, before, w.state)
-	w.wantHeld("B", 0, false)
+	w.Refuse(messages.Conflict, "0 is the last applied", delivery(2, configure))
+	w.Do(delivery(1, configure))
+	w.WantHeld("B", 0, true)
+	w.Do(delivery(2, &messages.RemoveSocket{Socket: "B"}))
+	before := w.State.Clone()
+	w.Do(delivery(1, configure)) // once more, and late
+	Same(t, before, w.State)
+	w.WantHeld("B", 0, false)
 }
 
 func TestDeliveredCommandThatIsRefusedDoesNotBlockTheStream(t *testing.T) {
-	w := newWorld(t)
-	over := kv.NewOverlay(w.state)
+	w := NewWorld(t)
+	over := kv.NewOverlay(w.State)
 	c, _ := messages.NewCommand(delivery(1, &messages.Grant{Session: "bad"}))
-	r, err := (&Machine{Group: partitionOfTests}).Apply(over, 1, w.now, c)
+	r, err := (&flow.Machine{Group: Partition}).Apply(over, 1, w.Now, c)
 	if err != nil || r.Reply.Error == nil {
 		t.Fatalf("answered %v, %v", r, err)
 	}
-	w.state.Commit(over)
-	w.do(delivery(2, &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"}))
-	w.refuse(messages.Invalid, "cannot hold another", delivery(3, delivery(1, &messages.Tick{})))
+	w.State.Commit(over)
+	w.Do(delivery(2, &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"}))
+	w.Refuse(messages.Invalid, "cannot hold another", delivery(3, delivery(1, &messages.Tick{})))
 }
 
 func TestDeliveredMessagesAreDropped(t *testing.T) {
-	w := newWorld(t)
-	outbox.Put(w.state, 9, messages.Command{Type: messages.CommandTick})
-	outbox.Put(w.state, 9, messages.Command{Type: messages.CommandTick})
-	w.do(&messages.Delivered{To: 9, Seq: 1})
+	w := NewWorld(t)
+	outbox.Put(w.State, 9, messages.Command{Type: messages.CommandTick})
+	outbox.Put(w.State, 9, messages.Command{Type: messages.CommandTick})
+	w.Do(&messages.Delivered{To: 9, Seq: 1})
 	var left []uint64
-	for m := range outbox.Pending(w.state) {
+	for m := range outbox.Pending(w.State) {
 		left = append(left, m.Seq)
 	}
 	if len(left) != 1 || left[0] != 2 {
@@ -63,7 +65,7 @@ func TestUnknownCommandStopsTheReplica(t *testing.T) {
 		{Type: 999}, {Type: messages.CommandNodeUp}, {Type: messages.CommandEnqueue, Body: []byte{0xff}},
 		{Type: messages.CommandDeliver, Body: mustMarshal(&messages.Deliver{Seq: 1, Type: 999})},
 	} {
-		if _, err := (&Machine{Group: partitionOfTests}).Apply(kv.NewMap(), 1, 1, c); err == nil {
+		if _, err := (&flow.Machine{Group: Partition}).Apply(kv.NewMap(), 1, 1, c); err == nil {
 			t.Errorf("command %d was applied", c.Type)
 		}
 	}
@@ -78,30 +80,30 @@ func mustMarshal(m proto.Message) []byte {
 }
 
 func TestBrokenStateStopsTheReplica(t *testing.T) {
-	w := newWorld(t)
-	w.state.Set([]byte("n"), []byte{0xff})
+	w := NewWorld(t)
+	w.State.Set([]byte("n"), []byte{0xff})
 	c, _ := messages.NewCommand(&messages.Tick{})
-	if _, err := (&Machine{Group: partitionOfTests}).Apply(w.state, 1, w.now, c); err == nil {
+	if _, err := (&flow.Machine{Group: Partition}).Apply(w.State, 1, w.Now, c); err == nil {
 		t.Error("a broken state was accepted")
 	}
-	if Check(w.state) == nil {
+	if flow.Check(w.State) == nil {
 		t.Error("a broken state was found in order")
 	}
 }
 
 func TestDeliveryOfSeveralAppliesEachOnce(t *testing.T) {
-	w := newWorld(t)
+	w := NewWorld(t)
 	several := delivery(1, &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"})
 	several.More = []*messages.Parcel{
 		{Type: uint32(messages.CommandRemoveSocket), Command: mustMarshal(&messages.RemoveSocket{Socket: "B"})},
 		{Type: uint32(messages.CommandConfigureSocket), Command: mustMarshal(&messages.ConfigureSocket{Socket: "C", Name: "c", Processor: "P"})},
 	}
-	w.do(several)
-	w.wantHeld("B", 0, false)
-	w.wantHeld("C", 0, true)
-	before := w.state.Clone()
-	w.do(several)
-	same(t, before, w.state)
-	w.do(delivery(4, &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"}))
-	w.wantHeld("B", 0, true)
+	w.Do(several)
+	w.WantHeld("B", 0, false)
+	w.WantHeld("C", 0, true)
+	before := w.State.Clone()
+	w.Do(several)
+	Same(t, before, w.State)
+	w.Do(delivery(4, &messages.ConfigureSocket{Socket: "B", Name: "b", Processor: "P"}))
+	w.WantHeld("B", 0, true)
 }

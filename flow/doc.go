@@ -4,7 +4,7 @@
 // It is pure: a command, an index and a time go in; writes to a key-value store,
 // a reply and effects come out. Every replica of the partition computes the
 // same. Shells read its state through the functions over kv.View (GetCall,
-// ListCalls, Leases, …), and never write it.
+// ListCalls, gates.View, …), and never write it.
 //
 // A command is a function of the package of its subject (calls, gates, queues, …) over
 // an apply.Context, in which the objects that the entry touches are loaded once, changed

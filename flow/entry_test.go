@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"bytes"
@@ -8,8 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
 	"github.com/elasticcode/flow/flow/apply"
 	"github.com/elasticcode/flow/flow/call"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/gates"
 	"github.com/elasticcode/flow/flow/socket"
 	"github.com/elasticcode/flow/kv"
@@ -48,7 +50,7 @@ func (e *episode) packed() {
 		s.Supports = testLevel
 		for n := 1 + rng.IntN(40); n > 0 && done < len(e.log); n-- {
 			s.Now = e.times[done]
-			r, err := applyCommand(s, e.log[done])
+			r, err := flow.ApplyCommand(s, e.log[done])
 			if err != nil {
 				e.fatal("command %d: %v", done, err)
 			}
@@ -57,7 +59,7 @@ func (e *episode) packed() {
 		}
 		s.Save()
 		state.Commit(over)
-		if err := Check(state); err != nil {
+		if err := flow.Check(state); err != nil {
 			e.fatal("packed, after command %d: %v", done, err)
 		}
 		compareRecent(&remembered, e, state, rng)
@@ -82,11 +84,11 @@ func TestAMachineThatMissedEntriesDoesTheSame(t *testing.T) {
 		e := newEpisode(t, seed)
 		e.run(commandsPerLife, false)
 		rng := rand.New(rand.NewPCG(seed, 17))
-		state, at, other := kv.NewMap(), &Machine{Group: e.group, Supports: testLevel}, 0
+		state, at, other := kv.NewMap(), &flow.Machine{Group: e.group, Supports: testLevel}, 0
 		for i, c := range e.log {
 			machine := at
 			if other--; other > 0 {
-				machine = &Machine{Group: e.group, Supports: testLevel}
+				machine = &flow.Machine{Group: e.group, Supports: testLevel}
 			} else if rng.IntN(6) == 0 {
 				other = 1 + rng.IntN(5)
 			}
@@ -183,6 +185,6 @@ func TestPanicOfTheStoreIsNotSwallowed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := (&Machine{Group: partitionOfTests}).ApplyEntry(brokenDisk{kv.NewMap()}, 1, 1, []messages.Command{c})
+	r, err := (&flow.Machine{Group: Partition}).ApplyEntry(brokenDisk{kv.NewMap()}, 1, 1, []messages.Command{c})
 	t.Errorf("it returned %v, %v", r, err)
 }

@@ -6,7 +6,9 @@ import (
 
 	"github.com/elasticcode/flow/flow/call"
 	"github.com/elasticcode/flow/flow/gate"
+	"github.com/elasticcode/flow/flow/gates"
 	"github.com/elasticcode/flow/flow/mailbox"
+	"github.com/elasticcode/flow/flow/sinks"
 	"github.com/elasticcode/flow/flow/stateindex"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
@@ -50,7 +52,7 @@ func Explain(view kv.View, id messages.CallID, now int64) (*messages.Explanation
 	why := w.why(rec)
 	if stateindex.Of(rec.State) != stateindex.Open {
 		why = ended(rec.Call)
-		why.Sinks = sinksWithout(view, rec)
+		why.Sinks = sinks.Without(view, rec)
 	}
 	if why.Cause == Turn {
 		w.countAhead(rec, why)
@@ -108,8 +110,8 @@ func explainMessage(view kv.View, id messages.CallID, now int64) (*messages.Expl
 	c := gate.UnjoinedCall(a)
 	why := ended(c)
 	if a.State == messages.ArrivalState_ARRIVAL_WAITING {
-		why = because(&messages.Explanation{Since: a.Received, Until: a.Expires}, AtGate, "%s", explainArrival(view, a))
-		for _, in := range missingAt(view, a) {
+		why = because(&messages.Explanation{Since: a.Received, Until: a.Expires}, AtGate, "%s", gates.ExplainArrival(view, a))
+		for _, in := range gates.MissingAt(view, a) {
 			why.Missing = append(why.Missing, in.Shown())
 		}
 	}

@@ -1,35 +1,37 @@
-package flow
+package flow_test
 
 import (
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
 // found gives the names of all calls that a search finds, page after page, and how many it looked at.
-func found(w *world, q *messages.FindQuery) (names []string, looked int64) {
+func found(w *World, q *messages.FindQuery) (names []string, looked int64) {
 	var cursor []byte
 	for range 100 {
-		page := FindCalls(w.state, q, cursor, w.now)
-		names, looked = append(names, namesOf(page, w.state)...), looked+page.Looked
+		page := flow.FindCalls(w.State, q, cursor, w.Now)
+		names, looked = append(names, namesOf(page, w.State)...), looked+page.Looked
 		if cursor = page.Next; cursor == nil {
 			return names, looked
 		}
 	}
-	w.t.Fatal("a hundred pages, and the search has not ended")
+	w.T.Fatal("a hundred pages, and the search has not ended")
 	return nil, 0
 }
 
 func TestCallsAreFoundByText(t *testing.T) {
-	w := newWorld(t)
-	w.socket("A")
-	w.grant("1/1", "s", 1)
+	w := NewWorld(t)
+	w.Socket("A")
+	w.Grant("1/1", "s", 1)
 	for _, name := range []string{"order 17", "café", "order 18", "\U0001F600"} {
-		w.send("A", name)
+		w.Send("A", name)
 	}
-	w.ok(w.one(w.grant("1/2", "s2", 1), "order 17"))
+	w.Ok(w.One(w.Grant("1/2", "s2", 1), "order 17"))
 	for _, test := range []struct {
 		text string
 		want []string
@@ -44,22 +46,13 @@ func TestCallsAreFoundByText(t *testing.T) {
 	}
 }
 
-// Clients write texts into JSON in several ways.
-func TestTextIsFoundAsJSONHasIt(t *testing.T) {
-	for value, text := range map[string]string{`"caf\u00e9"`: "é", `"a \"b\""`: `a "B"`, `"\ud83d\ude00"`: "\U0001F600", `"a<b"`: "a<b"} {
-		if s := (&search{texts: spellings(text)}); !s.in([]byte(value)) {
-			t.Errorf("%s has no %s for it, but %q", value, text, s.texts)
-		}
-	}
-}
-
 func TestSearchKeepsToItsTimeAndState(t *testing.T) {
-	w := newWorld(t)
+	w := NewWorld(t)
 	moments := []int64{}
 	for _, name := range []string{"a", "b", "c", "d"} {
-		w.now += time.Minute.Microseconds()
-		moments = append(moments, w.now)
-		w.send("A", name)
+		w.Now += time.Minute.Microseconds()
+		moments = append(moments, w.Now)
+		w.Send("A", name)
 	}
 	got, looked := found(w, &messages.FindQuery{List: &messages.ListCallsRequest{Since: moments[1], Rows: 10}, Until: moments[3]})
 	if !slices.Equal(got, []string{"c", "b"}) || looked != 2 {

@@ -1,10 +1,12 @@
-package flow
+package flow_test
 
 import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/gates"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -16,7 +18,7 @@ func (e *episode) compareGates() {
 		if want.gone {
 			continue
 		}
-		got, _ := GetCall(e.state, want.id, true, e.now)
+		got, _ := flow.GetCall(e.state, want.id, true, e.now)
 		var parents, arrivals [][]byte
 		for _, a := range want.arrivals {
 			arrivals = append(arrivals, a.id.Bytes())
@@ -31,7 +33,7 @@ func (e *episode) compareGates() {
 		}
 	}
 	for _, want := range e.oracle.arrivals {
-		got, ok := GetCall(e.state, want.id, false, e.now)
+		got, ok := flow.GetCall(e.state, want.id, false, e.now)
 		if want.gone() {
 			if ok && e.oracle.arrival(want.id) == want {
 				e.fatal("arrival is\n%v, and should be gone\n%+v", got, want)
@@ -45,7 +47,7 @@ func (e *episode) compareGates() {
 	}
 	e.compareValues()
 	for _, k := range e.oracle.sockets {
-		g, ok := Gate(e.state, k.id)
+		g, ok := gates.View(e.state, k.id)
 		if ok == k.removed && k.queue == nil {
 			e.fatal("the gate of %s is there: %v", k.id, ok)
 		}
@@ -60,7 +62,7 @@ func (e *episode) compareGates() {
 			if e.rng.IntN(2) == 0 {
 				q.Socket = k.id
 			}
-			if p := ListCalls(e.state, q, nil, 0, e.now); p.AtGates != e.oracle.atGates(q) {
+			if p := flow.ListCalls(e.state, q, nil, 0, e.now); p.AtGates != e.oracle.atGates(q) {
 				e.fatal("list %v: %d messages at gates, want %d", q, p.AtGates, e.oracle.atGates(q))
 			}
 		}

@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"cmp"
@@ -10,6 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
+	"github.com/elasticcode/flow/flow/slots"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/outbox"
@@ -60,7 +64,7 @@ type testPlug struct{ name, kind, source, target, argument string }
 var flowSockets = []string{"A0", "B0", "G0", "A1", "B1", "G1"}
 
 func groupOf(socket string) messages.GroupID {
-	return partitionOfTests + messages.GroupID(socket[1]-'0')
+	return Partition + messages.GroupID(socket[1]-'0')
 }
 
 func newFlowTest(t testing.TB, seed uint64) *flowTest {
@@ -68,14 +72,14 @@ func newFlowTest(t testing.TB, seed uint64) *flowTest {
 	f.queues = map[string]*testQueue{"Q0": {}, "Q1": {}}
 	for i := range f.sides {
 		e := newEpisode(t, seed)
-		e.group, e.rng, e.flow = partitionOfTests+messages.GroupID(i), f.rng, f
+		e.group, e.rng, e.flow = Partition+messages.GroupID(i), f.rng, f
 		e.oracle.group = e.group
 		f.sides[i] = e
 	}
 	return f
 }
 
-func (f *flowTest) side(socket string) *episode { return f.sides[groupOf(socket)-partitionOfTests] }
+func (f *flowTest) side(socket string) *episode { return f.sides[groupOf(socket)-Partition] }
 
 func (f *flowTest) run(commands int, checked bool) {
 	for _, e := range f.sides {
@@ -179,9 +183,9 @@ func (f *flowTest) routes(e *episode) []*messages.NamedValue {
 }
 
 func (f *flowTest) toGate(e *episode) proto.Message {
-	socket := fmt.Sprintf("G%d", e.group-partitionOfTests)
+	socket := fmt.Sprintf("G%d", e.group-Partition)
 	if f.rng.IntN(4) == 0 {
-		socket = fmt.Sprintf("B%d", e.group-partitionOfTests)
+		socket = fmt.Sprintf("B%d", e.group-Partition)
 	}
 	key := fmt.Sprintf("arrival %d", f.rng.IntN(60))
 	return &messages.Enqueue{Id: messages.NewCallID(key, e.group, 0).Bytes(), Socket: socket, ToGate: true, Owner: "cat", Content: []byte("x"),
@@ -312,7 +316,7 @@ func (f *flowTest) courier(checked bool) {
 
 // carryValues sends the large values of messages before them.
 func (f *flowTest) carryValues(from, to *episode, first, last uint64, checked bool) {
-	for _, r := range Sent(from.state, to.group, first, last) {
+	for _, r := range values.Sent(from.state, to.group, first, last) {
 		for _, c := range putAll(r) {
 			to.step(c, checked)
 		}
@@ -363,11 +367,11 @@ func (f *flowTest) drain() {
 					e.step(&messages.Cancel{Call: c.id.Bytes()}, false)
 				}
 			}
-			for _, a := range Aborts(e.state, "") {
+			for _, a := range slots.Aborts(e.state, "") {
 				idle = false
 				e.step(&messages.Complete{Session: a.Session, Slot: a.Slot, Call: a.Call, Attempt: a.Attempt, Outcome: messages.Outcome_RELEASED}, false)
 			}
-			for _, s := range Leases(e.state, "") {
+			for _, s := range slots.Leases(e.state, "") {
 				idle = false
 				e.step(&messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Outcome: messages.Outcome_OK, Result: []byte("1")}, false)
 			}
@@ -389,7 +393,7 @@ func (f *flowTest) nothingStranded() {
 	for _, e := range f.sides {
 		for _, c := range e.oracle.calls {
 			if open(c) && !e.oracle.heldBack(c.socket) {
-				got, _ := GetCall(e.state, c.id, false, e.now)
+				got, _ := flow.GetCall(e.state, c.id, false, e.now)
 				e.fatal("call %s of %s is stranded: %s, it waits for %q; gate %v", c.id, c.socket.id, c.state, got.Waiting, c.socket)
 			}
 		}
@@ -443,7 +447,7 @@ func (f *flowTest) sentOnce(e *episode) {
 		if c != nil && c.gone || a != nil && a.gone() || c == nil && a == nil {
 			continue // it has arrived, and is gone
 		}
-		if _, ok := GetCall(other.state, messages.CallIDFrom(m.Id), false, e.now); !ok {
+		if _, ok := flow.GetCall(other.state, messages.CallIDFrom(m.Id), false, e.now); !ok {
 			e.fatal("message %d has not arrived", i+1)
 		}
 	}
@@ -473,11 +477,11 @@ func (f *flowTest) count(seen map[string]int) {
 			}
 			if q := f.queues[c.socket.id]; q != nil {
 				seen["published"]++
-				if call, _ := GetCall(e.state, c.id, true, e.now); len(messages.References(call.GetArguments().Values()...)) > 0 {
+				if call, _ := flow.GetCall(e.state, c.id, true, e.now); len(messages.References(call.GetArguments().Values()...)) > 0 {
 					seen["large published"]++
 				}
 			}
-			if call, _ := GetCall(e.state, c.id, false, e.now); call.GetRoutingKey() != "" && call.GetParent() != nil {
+			if call, _ := flow.GetCall(e.state, c.id, false, e.now); call.GetRoutingKey() != "" && call.GetParent() != nil {
 				seen["by routing key"]++
 			}
 		}
@@ -504,12 +508,12 @@ func TestSameFlowGivesTheSameBytes(t *testing.T) {
 			other := kv.NewMap()
 			for i, c := range e.log {
 				over := kv.NewOverlay(other)
-				if _, err := (&Machine{Group: e.group, Supports: testLevel}).Apply(over, uint64(i), e.times[i], c); err != nil {
+				if _, err := (&flow.Machine{Group: e.group, Supports: testLevel}).Apply(over, uint64(i), e.times[i], c); err != nil {
 					t.Fatal(err)
 				}
 				other.Commit(over)
 			}
-			same(t, e.state, other)
+			Same(t, e.state, other)
 		}
 	})
 }

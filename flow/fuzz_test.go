@@ -1,9 +1,11 @@
-package flow
+package flow_test
 
 import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,7 +22,7 @@ func FuzzApply(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, log []byte) {
 		state, now := kv.NewMap(), int64(1)
-		machine := &Machine{Group: partitionOfTests}
+		machine := &flow.Machine{Group: Partition}
 		for n := 0; len(log) >= 5 && n < 100; n++ {
 			now += int64(log[2]) << 14
 			var entry []messages.Command // what comes at one moment comes in one
@@ -42,7 +44,7 @@ func FuzzApply(f *testing.F) {
 			}
 			state.Commit(over)
 		}
-		if err := Check(state); err != nil {
+		if err := flow.Check(state); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
@@ -6,52 +6,55 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
+	"github.com/elasticcode/flow/flow/slots"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
 func namesOf(p *messages.CallPage, view kv.View) (names []string) {
 	for _, c := range p.Calls {
-		full, _ := GetCall(view, messages.CallIDFrom(c.Id), true, 0)
-		names = append(names, nameOf([]*messages.Start{{Arguments: full.Arguments}})...)
+		full, _ := flow.GetCall(view, messages.CallIDFrom(c.Id), true, 0)
+		names = append(names, NameOf([]*messages.Start{{Arguments: full.Arguments}})...)
 	}
 	return names
 }
 
 func TestListIsNewestFirstAndPaged(t *testing.T) {
-	w := newWorld(t)
-	w.send("A", "a", "b")
-	w.batch("A", "block", 3)
-	w.send("A", "c")
+	w := NewWorld(t)
+	w.Send("A", "a", "b")
+	w.Batch("A", "block", 3)
+	w.Send("A", "c")
 	q := &messages.ListCallsRequest{Rows: 4}
-	first := ListCalls(w.state, q, nil, 0, w.now)
-	if got := namesOf(first, w.state); !slices.Equal(got, []string{"c", "2", "1", "0"}) || first.Total != 6 {
+	first := flow.ListCalls(w.State, q, nil, 0, w.Now)
+	if got := namesOf(first, w.State); !slices.Equal(got, []string{"c", "2", "1", "0"}) || first.Total != 6 {
 		t.Errorf("page 1: %v of %d", got, first.Total)
 	}
-	second := ListCalls(w.state, q, first.Next, 0, w.now)
-	if got := namesOf(second, w.state); !slices.Equal(got, []string{"b", "a"}) || second.Next != nil {
+	second := flow.ListCalls(w.State, q, first.Next, 0, w.Now)
+	if got := namesOf(second, w.State); !slices.Equal(got, []string{"b", "a"}) || second.Next != nil {
 		t.Errorf("page 2: %v, next %v", got, second.Next)
 	}
-	if got := namesOf(ListCalls(w.state, q, nil, 4, w.now), w.state); !slices.Equal(got, []string{"b", "a"}) {
+	if got := namesOf(flow.ListCalls(w.State, q, nil, 4, w.Now), w.State); !slices.Equal(got, []string{"b", "a"}) {
 		t.Errorf("page 2 by number: %v", got)
 	}
 	q.Ascend = true
-	if got := namesOf(ListCalls(w.state, q, nil, 1, w.now), w.state); !slices.Equal(got, []string{"b", "0", "1", "2"}) {
+	if got := namesOf(flow.ListCalls(w.State, q, nil, 1, w.Now), w.State); !slices.Equal(got, []string{"b", "0", "1", "2"}) {
 		t.Errorf("oldest first: %v", got)
 	}
 }
 
 // TestListSinceATime: some calls before, between and behind it may be gone, or in a block.
 func TestListSinceATime(t *testing.T) {
-	w := newWorld(t)
+	w := NewWorld(t)
 	moments := map[string]int64{}
 	for i, name := range []string{"a", "b", "c", "d", "e"} {
-		w.now += time.Minute.Microseconds()
-		moments[name] = w.now
+		w.Now += time.Minute.Microseconds()
+		moments[name] = w.Now
 		if i == 2 {
-			w.batch("A", "block", 3) // 0, 1, 2
+			w.Batch("A", "block", 3) // 0, 1, 2
 		}
-		w.send("A", name)
+		w.Send("A", name)
 	}
 	for _, test := range []struct {
 		since  int64
@@ -63,8 +66,8 @@ func TestListSinceATime(t *testing.T) {
 		{moments["e"], true, []string{"e"}}, {moments["e"] + time.Hour.Microseconds(), false, nil},
 	} {
 		for _, socket := range []string{"", "A"} {
-			page := ListCalls(w.state, &messages.ListCallsRequest{Since: test.since, Ascend: test.ascend, Socket: socket}, nil, 0, w.now)
-			if got := namesOf(page, w.state); !slices.Equal(got, test.want) || page.Total != int64(len(test.want)) {
+			page := flow.ListCalls(w.State, &messages.ListCallsRequest{Since: test.since, Ascend: test.ascend, Socket: socket}, nil, 0, w.Now)
+			if got := namesOf(page, w.State); !slices.Equal(got, test.want) || page.Total != int64(len(test.want)) {
 				t.Errorf("since %d, ascending %v: %v of %d, want %v", test.since-moments["a"], test.ascend, got, page.Total, test.want)
 			}
 		}
@@ -72,37 +75,37 @@ func TestListSinceATime(t *testing.T) {
 }
 
 func TestListOfAnUnknownStateOrRunIsEmpty(t *testing.T) {
-	w := newWorld(t)
-	w.send("A", "a")
-	for _, q := range []*messages.ListCallsRequest{{States: []string{"sleeping"}}, {Tracking: "x"}, {Tracking: id("none").String()}, {Socket: "nowhere"}} {
-		if p := ListCalls(w.state, q, nil, 0, w.now); p.Total != 0 || len(p.Calls) != 0 {
+	w := NewWorld(t)
+	w.Send("A", "a")
+	for _, q := range []*messages.ListCallsRequest{{States: []string{"sleeping"}}, {Tracking: "x"}, {Tracking: ID("none").String()}, {Socket: "nowhere"}} {
+		if p := flow.ListCalls(w.State, q, nil, 0, w.Now); p.Total != 0 || len(p.Calls) != 0 {
 			t.Errorf("%v: %v", q, p)
 		}
 	}
 }
 
 func TestListOfARunHoldsItsRootAndWhatFollowed(t *testing.T) {
-	w := newWorld(t)
-	w.send("A", "root", "other")
+	w := NewWorld(t)
+	w.Send("A", "root", "other")
 	for _, name := range []string{"child", "grandchild"} {
-		e := enqueueOf("A", name)
-		e.Tracking, e.Parent = id("root").Bytes(), id("root").Bytes()
-		w.do(e)
+		e := EnqueueOf("A", name)
+		e.Tracking, e.Parent = ID("root").Bytes(), ID("root").Bytes()
+		w.Do(e)
 	}
-	b := &messages.EnqueueBatch{First: id("b").Bytes(), Socket: "A", Arguments: []*messages.Arguments{jsonArgs("0"), jsonArgs("1")}, Tracking: id("root").Bytes()}
-	w.do(b)
-	q := &messages.ListCallsRequest{Tracking: id("root").String(), Ascend: true}
-	p := ListCalls(w.state, q, nil, 0, w.now)
-	if got := namesOf(p, w.state); !slices.Equal(got, []string{"root", "child", "grandchild", "0", "1"}) || p.Total != 5 {
+	b := &messages.EnqueueBatch{First: ID("b").Bytes(), Socket: "A", Arguments: []*messages.Arguments{JSONArgs("0"), JSONArgs("1")}, Tracking: ID("root").Bytes()}
+	w.Do(b)
+	q := &messages.ListCallsRequest{Tracking: ID("root").String(), Ascend: true}
+	p := flow.ListCalls(w.State, q, nil, 0, w.Now)
+	if got := namesOf(p, w.State); !slices.Equal(got, []string{"root", "child", "grandchild", "0", "1"}) || p.Total != 5 {
 		t.Errorf("run: %v of %d", got, p.Total)
 	}
-	w.grant("n1/1", "0", 1)
-	w.ok(Leases(w.state, "")[0])
+	w.Grant("n1/1", "0", 1)
+	w.Ok(slots.Leases(w.State, "")[0])
 	q.States, q.Results = []string{"Finished"}, true
-	if p = ListCalls(w.state, q, nil, 0, w.now); len(p.Calls) != 1 || p.Total != 1 || string(p.Calls[0].Result) != `"done"` {
+	if p = flow.ListCalls(w.State, q, nil, 0, w.Now); len(p.Calls) != 1 || p.Total != 1 || string(p.Calls[0].Result) != `"done"` {
 		t.Errorf("finished calls of the run: %v", p)
 	}
-	if c := w.get("child"); string(c.Tracking) != string(id("root").Bytes()) || string(c.Parent) != string(id("root").Bytes()) {
+	if c := w.Get("child"); string(c.Tracking) != string(ID("root").Bytes()) || string(c.Parent) != string(ID("root").Bytes()) {
 		t.Errorf("call is %v", c)
 	}
 }
@@ -120,18 +123,18 @@ func (c *counted) Get(key []byte) ([]byte, bool) {
 
 // TestWhatRunsIsReadOnceForAList, however many sockets it belongs to.
 func TestWhatRunsIsReadOnceForAList(t *testing.T) {
-	w := newWorld(t)
+	w := NewWorld(t)
 	const sockets = 100
 	for i := range sockets {
 		name := fmt.Sprint("socket-", i)
-		w.socket(name)
-		w.send(name, name)
+		w.Socket(name)
+		w.Send(name, name)
 	}
-	w.grant("a/1", "slot", sockets)
-	view := &counted{View: w.state}
-	p := ListCalls(view, &messages.ListCallsRequest{States: []string{"running"}, Rows: 1}, nil, 0, w.now)
-	if p.Total != sockets || !slices.Equal(namesOf(p, w.state), []string{"socket-99"}) {
-		t.Errorf("%d run, the latest of them %v", p.Total, namesOf(p, w.state))
+	w.Grant("a/1", "slot", sockets)
+	view := &counted{View: w.State}
+	p := flow.ListCalls(view, &messages.ListCallsRequest{States: []string{"running"}, Rows: 1}, nil, 0, w.Now)
+	if p.Total != sockets || !slices.Equal(namesOf(p, w.State), []string{"socket-99"}) {
+		t.Errorf("%d run, the latest of them %v", p.Total, namesOf(p, w.State))
 	}
 	if view.read > 10*sockets {
 		t.Errorf("%d values were read for the calls of %d sockets", view.read, sockets)
@@ -142,13 +145,13 @@ func TestWhatRunsIsReadOnceForAList(t *testing.T) {
 // far above what it needs and far below what reading the list would.
 func TestListOfAMillionCallsIsQuick(t *testing.T) {
 	state := kv.NewMap()
-	m := &Machine{Group: partitionOfTests}
+	m := &flow.Machine{Group: Partition}
 	apply := func(c messages.Command, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		over := kv.NewOverlay(state)
-		if r, err := m.Apply(over, 1, aMomentAgo, c); err != nil || r.Reply.Error != nil {
+		if r, err := m.Apply(over, 1, AMomentAgo, c); err != nil || r.Reply.Error != nil {
 			t.Fatal(err, r.Reply)
 		}
 		state.Commit(over)
@@ -157,12 +160,12 @@ func TestListOfAMillionCallsIsQuick(t *testing.T) {
 	const batches = 245
 	b := &messages.EnqueueBatch{Socket: "A", Arguments: make([]*messages.Arguments, messages.MaxBatch)}
 	for i := range batches {
-		b.First = id(fmt.Sprint(i)).Bytes()
+		b.First = ID(fmt.Sprint(i)).Bytes()
 		apply(messages.NewCommand(b))
 	}
 	for _, q := range []*messages.ListCallsRequest{{}, {Socket: "A"}, {Unfinished: true}, {States: []string{"queued"}}, {States: []string{"failed"}}, {Ascend: true}} {
 		begin := time.Now()
-		p := ListCalls(state, q, nil, 10, aMomentAgo)
+		p := flow.ListCalls(state, q, nil, 10, AMomentAgo)
 		if took := time.Since(begin); took > 50*time.Millisecond {
 			t.Errorf("%v took %s", q, took)
 		}

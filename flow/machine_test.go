@@ -1,9 +1,11 @@
-package flow
+package flow_test
 
 import (
 	"errors"
 	"testing"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -13,11 +15,11 @@ import (
 func TestEachCommandOfAPartitionHasItsFunction(t *testing.T) {
 	known := 0
 	for n := messages.CommandType(0); n < 1000; n++ {
-		_, err := (&Machine{Group: partitionOfTests}).Apply(kv.NewMap(), 1, 1, messages.Command{Type: n})
+		_, err := (&flow.Machine{Group: Partition}).Apply(kv.NewMap(), 1, 1, messages.Command{Type: n})
 		switch n.Group() {
 		case messages.CommandGroup_PARTITION, messages.CommandGroup_EVERY:
 			known++
-			if errors.Is(err, errNotOurs) {
+			if errors.Is(err, flow.ErrNotOurs) {
 				t.Errorf("command %d: %v: put its function into the Commands of its subject", n, err)
 			}
 		default:

@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
@@ -10,7 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/schedules"
+	"github.com/elasticcode/flow/flow/slots"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -67,7 +70,7 @@ type scene struct {
 }
 
 func newEpisode(t testing.TB, seed uint64) *episode {
-	return &episode{t: t, group: partitionOfTests, seed: seed, rng: rand.New(rand.NewPCG(seed, 7)), oracle: newOracle(), state: kv.NewMap(), now: aMomentAgo,
+	return &episode{t: t, group: Partition, seed: seed, rng: rand.New(rand.NewPCG(seed, 7)), oracle: newOracle(), state: kv.NewMap(), now: AMomentAgo,
 		boots: map[string]uint64{"n1": 1, "n2": 1}}
 }
 
@@ -86,7 +89,7 @@ func (e *episode) fatal(format string, args ...any) {
 	e.t.Helper()
 	for _, s := range e.story {
 		text := fmt.Sprint(s.command)
-		e.t.Logf("%d %T %s\n    %s %v", s.at-aMomentAgo, s.command, text[:min(len(text), 300)], s.answer, s.effects)
+		e.t.Logf("%d %T %s\n    %s %v", s.at-AMomentAgo, s.command, text[:min(len(text), 300)], s.answer, s.effects)
 	}
 	e.t.Fatalf("seed %d: %s", e.seed, fmt.Sprintf(format, args...))
 }
@@ -99,7 +102,7 @@ func (e *episode) step(m proto.Message, checked bool) {
 	}
 	e.log, e.times = append(e.log, c), append(e.times, e.now)
 	over := kv.NewOverlay(e.state)
-	r, err := (&Machine{Group: e.group, Supports: testLevel}).Apply(over, uint64(len(e.log)), e.now, c)
+	r, err := (&flow.Machine{Group: e.group, Supports: testLevel}).Apply(over, uint64(len(e.log)), e.now, c)
 	if err != nil {
 		e.story = append(e.story, scene{e.now, m, "", nil})
 		e.fatal("%v", err)
@@ -120,7 +123,7 @@ func (e *episode) step(m proto.Message, checked bool) {
 	if !slices.Equal(effects, wantEffects) {
 		e.fatal("effects\n%s, want\n%s", strings.Join(effects, "\n"), strings.Join(wantEffects, "\n"))
 	}
-	e.started = append(e.started, starts(r)...)
+	e.started = append(e.started, Starts(r)...)
 	if checked {
 		e.compare()
 	}
@@ -170,7 +173,7 @@ func effectsAsText(effects []proto.Message) (all []string) {
 // compare holds everything that can be read against the oracle.
 func (e *episode) compare() {
 	e.t.Helper()
-	if err := Check(e.state); err != nil {
+	if err := flow.Check(e.state); err != nil {
 		e.fatal("%v", err)
 	}
 	counts := map[string]*messages.Stats{"": {FeatureLevel: e.oracle.level}}
@@ -178,7 +181,7 @@ func (e *episode) compare() {
 		counts[k.id] = &messages.Stats{Waiting: int64(len(e.oracle.waiting(k)))}
 	}
 	for _, want := range e.oracle.calls {
-		got, ok := GetCall(e.state, want.id, false, e.now)
+		got, ok := flow.GetCall(e.state, want.id, false, e.now)
 		if want.gone {
 			if ok && (e.oracle.call(want.id) == want || e.oracle.call(want.id) == nil) {
 				e.fatal("call is\n%v, and should be gone\n%+v", got, want)
@@ -195,10 +198,10 @@ func (e *episode) compare() {
 		for _, s := range []*messages.Stats{counts[""], counts[want.socket.id]} {
 			s.Total++
 			switch {
-			case want.state == isQueued:
+			case want.state == IsQueued:
 				s.Queued++
 				s.HeldBytes += int64(want.size)
-			case want.state == isRunning:
+			case want.state == IsRunning:
 				s.Running++
 			default:
 				s.Ended++
@@ -206,12 +209,12 @@ func (e *episode) compare() {
 		}
 	}
 	for socket, want := range counts {
-		if got := Count(e.state, socket); !proto.Equal(got, want) {
+		if got := flow.Count(e.state, socket); !proto.Equal(got, want) {
 			e.fatal("socket %q counts %v, want %v", socket, got, want)
 		}
 	}
 	if due := e.oracle.nextTimer(); due != 0 {
-		if at, ok := NextTimer(e.state); !ok || at > due {
+		if at, ok := flow.NextTimer(e.state); !ok || at > due {
 			e.fatal("the next timer is said to be at %d, %v; want %d", at, ok, due)
 		}
 	}
@@ -227,10 +230,10 @@ func (e *episode) compare() {
 func (e *episode) comparePending() {
 	e.t.Helper()
 	var got, want []string
-	for _, s := range Leases(e.state, "") {
+	for _, s := range slots.Leases(e.state, "") {
 		got = append(got, fmt.Sprintf("%s/%s %s %d", s.Session, s.Slot, messages.CallIDFrom(s.Call), s.Attempt))
 	}
-	for _, a := range Aborts(e.state, "") {
+	for _, a := range slots.Aborts(e.state, "") {
 		got = append(got, fmt.Sprintf("abort %s/%s %s %d", a.Session, a.Slot, messages.CallIDFrom(a.Call), a.Attempt))
 	}
 	for _, l := range e.oracle.slots {
@@ -257,7 +260,7 @@ func (e *episode) compareList() {
 	if e.rng.IntN(4) == 0 {
 		q.States = append(q.States, "waiting") // no call is, but what waits at a gate
 	}
-	for state := isQueued; state <= isExpired; state++ {
+	for state := IsQueued; state <= IsExpired; state++ {
 		if e.rng.IntN(4) == 0 {
 			q.States = append(q.States, strings.ToLower(state.String()))
 		}
@@ -276,7 +279,7 @@ func (e *episode) compareList() {
 	got := []messages.CallID{}
 	var cursor []byte
 	for page := 0; page == 0 || cursor != nil; page++ {
-		p := ListCalls(e.state, q, cursor, skip, e.now)
+		p := flow.ListCalls(e.state, q, cursor, skip, e.now)
 		if p.Total != int64(len(want)) || len(p.Calls) > int(q.Rows) || page > 100 {
 			e.fatal("list %v, page %d: %d calls, %d in all; want %d in all", q, page, len(p.Calls), p.Total, len(want))
 		}
@@ -302,7 +305,7 @@ func (e *episode) compareList() {
 func (e *episode) compareSchedules() {
 	e.t.Helper()
 	found := map[string]*messages.ScheduleState{}
-	for _, s := range Schedules(e.state) {
+	for _, s := range schedules.List(e.state) {
 		found[s.Socket] = s
 	}
 	for _, k := range e.oracle.sockets {
@@ -323,7 +326,7 @@ func (e *episode) compareSchedules() {
 			if made := e.oracle.call(id); made == nil || made.gone || made.content != "" {
 				continue // dropped; and once its id was forgotten, a client may have used it
 			}
-			c, ok := GetCall(e.state, id, false, e.now)
+			c, ok := flow.GetCall(e.state, id, false, e.now)
 			if !ok || c.Tick != nominal || c.Socket != k.id {
 				e.fatal("the tick at %d of socket %s made %v", nominal, k.id, c)
 			}

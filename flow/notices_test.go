@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/flow"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -17,69 +19,69 @@ func told(all []*messages.Notice) (lines []string) {
 }
 
 func TestListenersHearWhatBecomesOfACall(t *testing.T) {
-	w := newWorld(t)
-	w.socket("A", func(c *messages.ConfigureSocket) { c.Retrydelay = proto64(0) })
-	w.socket("B")
-	w.grant("n/1", "0", 1)
-	before := LastArrival(w.state)
-	s := w.one(w.send("A", "a"), "a")
-	w.later(second)
-	s = w.one(starts(w.answer(s, messages.Outcome_EXCEPTION, func(c *messages.Complete) { c.Log = []byte("oh no") })), "a")
-	w.later(second)
-	w.answer(s, messages.Outcome_OK, func(c *messages.Complete) { c.Log = []byte("well") })
-	w.send("B", "b")
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) { c.Retrydelay = Int64(0) })
+	w.Socket("B")
+	w.Grant("n/1", "0", 1)
+	before := flow.LastArrival(w.State)
+	s := w.One(w.Send("A", "a"), "a")
+	w.Later(Second)
+	s = w.One(Starts(w.Answer(s, messages.Outcome_EXCEPTION, func(c *messages.Complete) { c.Log = []byte("oh no") })), "a")
+	w.Later(Second)
+	w.Answer(s, messages.Outcome_OK, func(c *messages.Complete) { c.Log = []byte("well") })
+	w.Send("B", "b")
 
 	all := &messages.PollRequest{}
-	arrived, last := ReceivedSince(w.state, all, before)
-	if len(arrived) != 2 || last != LastArrival(w.state) || arrived[0].Call != id("a").String() || arrived[0].Socket != "A" {
+	arrived, last := flow.ReceivedSince(w.State, all, before)
+	if len(arrived) != 2 || last != flow.LastArrival(w.State) || arrived[0].Call != ID("a").String() || arrived[0].Socket != "A" {
 		t.Errorf("arrived: %v", arrived)
 	}
-	if some, _ := ReceivedSince(w.state, &messages.PollRequest{Sockets: []string{"B"}}, before); len(some) != 1 || some[0].Socket != "B" {
+	if some, _ := flow.ReceivedSince(w.State, &messages.PollRequest{Sockets: []string{"B"}}, before); len(some) != 1 || some[0].Socket != "B" {
 		t.Errorf("arrived at B: %v", some)
 	}
-	if got, want := told(Touched(w.state, all, id("a"), 2, false)), []string{"log postrun 1  oh no", "task running 2"}; !slices.Equal(got, want) {
+	if got, want := told(flow.Touched(w.State, all, ID("a"), 2, false)), []string{"log postrun 1  oh no", "task running 2"}; !slices.Equal(got, want) {
 		t.Errorf("the second attempt: %q, want %q", got, want)
 	}
 	end := []string{"log postrun 2  well", `task postrun 2 finished "done"`, `output postrun 2 finished "done"`}
-	if got := told(Touched(w.state, all, id("a"), 0, true)); !slices.Equal(got, end) {
+	if got := told(flow.Touched(w.State, all, ID("a"), 0, true)); !slices.Equal(got, end) {
 		t.Errorf("the end: %q, want %q", got, end)
 	}
-	if got := told(Touched(w.state, &messages.PollRequest{Channels: []string{ChannelOutput}}, id("a"), 0, true)); !slices.Equal(got, end[2:]) {
+	if got := told(flow.Touched(w.State, &messages.PollRequest{Channels: []string{flow.ChannelOutput}}, ID("a"), 0, true)); !slices.Equal(got, end[2:]) {
 		t.Errorf("the end on one channel: %q", got)
 	}
-	run := &messages.PollRequest{Tracking: id("a").Bytes(), Since: aMomentAgo}
+	run := &messages.PollRequest{Tracking: ID("a").Bytes(), Since: AMomentAgo}
 	want := append([]string{"task received 0", "task running 1", "log postrun 1  oh no", "task running 2"}, end...)
 	if got := told(past(w, run)); !slices.Equal(got, want) {
 		t.Errorf("what is past of the run: %q, want %q", got, want)
 	}
-	run.Since = aMomentAgo + 2*second
+	run.Since = AMomentAgo + 2*Second
 	if got := told(past(w, run)); !slices.Equal(got, end) {
 		t.Errorf("what is past of the last second: %q, want %q", got, end)
 	}
 }
 
 func TestAnswerToAListenerIsBounded(t *testing.T) {
-	w := newWorld(t)
-	w.batch("A", "batch", MaxNotices+500)
-	first, last := ReceivedSince(w.state, &messages.PollRequest{}, 0)
-	rest, end := ReceivedSince(w.state, &messages.PollRequest{}, last)
-	if len(first) != MaxNotices || len(rest) != 500 || end != LastArrival(w.state) {
+	w := NewWorld(t)
+	w.Batch("A", "batch", flow.MaxNotices+500)
+	first, last := flow.ReceivedSince(w.State, &messages.PollRequest{}, 0)
+	rest, end := flow.ReceivedSince(w.State, &messages.PollRequest{}, last)
+	if len(first) != flow.MaxNotices || len(rest) != 500 || end != flow.LastArrival(w.State) {
 		t.Errorf("%d, then %d up to %d", len(first), len(rest), end)
 	}
 }
 
 // past gives what has happened since a time, answer after answer.
-func past(w *world, want *messages.PollRequest) (all []*messages.Notice) {
-	w.t.Helper()
+func past(w *World, want *messages.PollRequest) (all []*messages.Notice) {
+	w.T.Helper()
 	for next := want.Since; next != 0; {
 		var some []*messages.Notice
-		some, next = Past(w.state, &messages.PollRequest{Since: next, Tracking: want.Tracking})
+		some, next = flow.Past(w.State, &messages.PollRequest{Since: next, Tracking: want.Tracking})
 		bytes := 0
 		for _, m := range some {
-			bytes += NoticeSize(m)
+			bytes += flow.NoticeSize(m)
 		}
-		if bytes > MaxNoticeBytes+messages.MaxInline*3 {
-			w.t.Fatalf("an answer has %d bytes", bytes)
+		if bytes > flow.MaxNoticeBytes+messages.MaxInline*3 {
+			w.T.Fatalf("an answer has %d bytes", bytes)
 		}
 		all = append(all, some...)
 	}
@@ -89,22 +91,22 @@ func past(w *world, want *messages.PollRequest) (all []*messages.Notice) {
 // TestPastComesInAnswersThatAreBoundedInBytes: each thing once and in order, over as many
 // answers as it takes.
 func TestPastComesInAnswersThatAreBoundedInBytes(t *testing.T) {
-	w := newWorld(t)
-	w.socket("A")
-	w.grant("n/1", "0", 1)
+	w := NewWorld(t)
+	w.Socket("A")
+	w.Grant("n/1", "0", 1)
 	result := []byte(`"` + strings.Repeat("x", 200_000) + `"`)
 	var want []string
 	for i := range 60 { // 12 MB, told twice
 		name := fmt.Sprint("c", i)
-		s := w.one(w.send("A", name), name)
-		w.answer(s, messages.Outcome_OK, func(c *messages.Complete) { c.Result = result })
-		w.later(second)
+		s := w.One(w.Send("A", name), name)
+		w.Answer(s, messages.Outcome_OK, func(c *messages.Complete) { c.Result = result })
+		w.Later(Second)
 		for _, state := range []string{"task received", "task running", "task postrun", "output postrun"} {
-			want = append(want, id(name).String()+" "+state)
+			want = append(want, ID(name).String()+" "+state)
 		}
 	}
 	var got []string
-	for _, m := range past(w, &messages.PollRequest{Since: aMomentAgo}) {
+	for _, m := range past(w, &messages.PollRequest{Since: AMomentAgo}) {
 		got = append(got, m.Call+" "+m.Channel+" "+m.State)
 	}
 	if !slices.Equal(got, want) {

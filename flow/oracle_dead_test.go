@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
+	"github.com/elasticcode/flow/flow/letters"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -121,7 +123,7 @@ func (o *oracle) redrive(l *oLetter, id messages.CallID, owner string) string {
 	o.forget(l)
 	o.newCall(k, again, &messages.Arrive{Tracking: l.call.sent.Tracking, Parent: id.Bytes(), Owner: cmp.Or(owner, l.call.sent.Owner), Priority: l.call.priority}, args)
 	o.settle(k)
-	return enqueuedAnswer(isQueued, false)
+	return enqueuedAnswer(IsQueued, false)
 }
 
 func (o *oracle) redriveArrival(l *oLetter, again messages.CallID, owner string) string {
@@ -138,7 +140,7 @@ func (o *oracle) redriveArrival(l *oLetter, again messages.CallID, owner string)
 		o.forget(l)
 		o.receive(&messages.Publish{Id: a.sent.Parent, Arguments: args, Owner: cmp.Or(owner, a.sent.Owner), Priority: a.sent.Priority},
 			&messages.Copy{Id: again.Bytes(), Socket: a.socket, Name: a.sent.Name})
-		return enqueuedAnswer(isQueued, false)
+		return enqueuedAnswer(IsQueued, false)
 	}
 	value := []byte(a.value)
 	if l.edited {
@@ -153,7 +155,7 @@ func (o *oracle) redriveArrival(l *oLetter, again messages.CallID, owner string)
 	if fresh := o.arrival(again); fresh != nil {
 		return enqueuedAnswer(fresh.callState(), false)
 	}
-	return enqueuedAnswer(isQueued, false)
+	return enqueuedAnswer(IsQueued, false)
 }
 
 // readmits is why a message cannot come again to where it was on its way to.
@@ -221,7 +223,7 @@ func (e *episode) compareDead() {
 	}
 	q := &messages.DeadQuery{Rows: int32(1 + e.rng.IntN(4)), Socket: e.pick("", "", "A", "O")}
 	for first := true; first || q.Cursor != ""; first = false {
-		page := DeadLetters(e.state, q)
+		page := letters.List(e.state, q)
 		for _, l := range page.Letters {
 			got = append(got, text(messages.CallIDFrom(l.Call.Id), l.Died, l.Edited, l.Message))
 		}
@@ -243,7 +245,7 @@ func (e *episode) compareDead() {
 // compareLetter holds what a letter is sent again with against the oracle's.
 func (e *episode) compareLetter(want *oLetter) {
 	e.t.Helper()
-	page := DeadLetters(e.state, &messages.DeadQuery{Id: want.id.Bytes()})
+	page := letters.List(e.state, &messages.DeadQuery{Id: want.id.Bytes()})
 	if len(page.Letters) != 1 {
 		e.fatal("there is no dead letter %s", want.id)
 	}

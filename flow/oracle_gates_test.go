@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -40,9 +41,9 @@ func (a *oArrival) callState() messages.CallState {
 	case messages.ArrivalState_ARRIVAL_CONSUMED:
 		return a.joined.state
 	case messages.ArrivalState_ARRIVAL_DEAD:
-		return isFailed
+		return IsFailed
 	case messages.ArrivalState_ARRIVAL_CANCELLED:
-		return isCancelled
+		return IsCancelled
 	}
 	return messages.CallState_WAITING
 }
@@ -125,11 +126,11 @@ func (o *oracle) fire(c *oCall, done *messages.Complete) {
 	for _, p := range c.socket.config.Plugs {
 		value := ""
 		switch {
-		case p.Type == "RESULT" && c.state == isFinished && len(routed) == 0:
+		case p.Type == "RESULT" && c.state == IsFinished && len(routed) == 0:
 			value = string(done.Result)
-		case p.Type == "RESULT" && c.state == isFinished:
+		case p.Type == "RESULT" && c.state == IsFinished:
 			value = string(routed[p.Name])
-		case p.Type == "ERROR" && (c.state == isFailed || c.state == isExpired):
+		case p.Type == "ERROR" && (c.state == IsFailed || c.state == IsExpired):
 			value = fmt.Sprintf(`{"type":%q,"message":%q,"traceback":"","call":%q}`, c.failure.GetType(), c.failure.GetMessage(), c.id)
 		}
 		if value == "" {
@@ -230,7 +231,7 @@ func (o *oracle) bury(a *oArrival) {
 
 // newCall queues a call that the system makes.
 func (o *oracle) newCall(k *oSocket, id messages.CallID, m *messages.Arrive, args *messages.Arguments) *oCall {
-	c := &oCall{id: id, socket: k, state: isQueued, priority: m.Priority, size: sizeOf(args), seq: uint64(len(o.calls) + 1),
+	c := &oCall{id: id, socket: k, state: IsQueued, priority: m.Priority, size: sizeOf(args), seq: uint64(len(o.calls) + 1),
 		sent: &messages.Enqueue{Id: id.Bytes(), Arguments: args, Tracking: m.Tracking, Parent: m.Parent, Owner: m.Owner}}
 	if k.config.MessageTtl > 0 {
 		c.expires = o.now + 1000*k.config.MessageTtl
@@ -396,7 +397,7 @@ func (o *oracle) crowded(k *oSocket) (full bool, stuffed []string) {
 	}
 	queued, bytes := 0, 0
 	for _, c := range o.calls {
-		if c.socket == k && c.state == isQueued {
+		if c.socket == k && c.state == IsQueued {
 			queued++
 			bytes += c.size
 		}

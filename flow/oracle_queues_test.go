@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -161,10 +162,10 @@ func (o *oracle) publish(m *messages.Publish) string {
 			}
 		}
 	}
-	c := &oCall{id: id, socket: q, state: isQueued, content: string(m.Content), priority: m.Priority, size: sizeOf(m.Arguments), seq: uint64(len(o.calls) + 1),
+	c := &oCall{id: id, socket: q, state: IsQueued, content: string(m.Content), priority: m.Priority, size: sizeOf(m.Arguments), seq: uint64(len(o.calls) + 1),
 		sent: &messages.Enqueue{Arguments: m.Arguments, Tracking: m.Id}}
 	o.calls = append(o.calls, c)
-	o.end(c, isFinished)
+	o.end(c, IsFinished)
 	far := &messages.FanOut{Publish: m}
 	var to messages.GroupID
 	for _, t := range takers {
@@ -179,7 +180,7 @@ func (o *oracle) publish(m *messages.Publish) string {
 	if len(far.Copies) > 0 {
 		o.posted = append(o.posted, oPosted{to, far})
 	}
-	return enqueuedAnswer(isFinished, false)
+	return enqueuedAnswer(IsFinished, false)
 }
 
 func (o *oracle) receive(m *messages.Publish, copies ...*messages.Copy) {

@@ -1,9 +1,10 @@
-package flow
+package flow_test
 
 import (
 	"slices"
 
 	"github.com/elasticcode/flow/flow/apply"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/messages"
 )
@@ -13,7 +14,7 @@ func oKept(k *oSocket, state messages.CallState) (age int64, calls int) {
 	r := k.config.Retention
 	age, calls = r.GetAge(), int(r.GetCalls())
 	forAge, forCalls := int64(7*24*3600_000), 1_000_000
-	if state == isFailed || state == isExpired {
+	if state == IsFailed || state == IsExpired {
 		age, calls = r.GetDeadAge(), int(r.GetDeadCalls())
 		forAge, forCalls = 30*24*3600_000, 100_000
 	}
@@ -59,7 +60,7 @@ func (o *oracle) forgetOld(calls []*oCall) {
 
 // drop drops up to most calls of a socket. keepNew: none that has ended just now.
 func (o *oracle) drop(k *oSocket, most int, keepNew bool) (dropped []*oCall) {
-	for _, state := range []messages.CallState{isFinished, isCancelled, isFailed, isExpired} {
+	for _, state := range []messages.CallState{IsFinished, IsCancelled, IsFailed, IsExpired} {
 		age, calls := oKept(k, state)
 		for all := o.kept(k, state); len(all) > 0 && most > 0; all = all[1:] {
 			old := all[0].finished+age <= o.now
@@ -119,7 +120,7 @@ func (o *oracle) held1(c *oCall) bool {
 
 // nextDrop is when the first call of a socket is too old, or one too many; 0: never.
 func (o *oracle) nextDrop(k *oSocket) (next int64) {
-	for _, state := range []messages.CallState{isFinished, isCancelled, isFailed, isExpired} {
+	for _, state := range []messages.CallState{IsFinished, IsCancelled, IsFailed, IsExpired} {
 		age, calls := oKept(k, state)
 		all := o.kept(k, state)
 		if len(all) == 0 || o.held1(all[0]) {

@@ -1,10 +1,11 @@
-package flow
+package flow_test
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/schedules"
 	"github.com/elasticcode/flow/messages"
 )
@@ -96,7 +97,7 @@ func (o *oracle) fireSchedule(m *messages.FireSchedule) string {
 	}
 	waiting := 0
 	for _, c := range o.calls {
-		if c.socket == k && c.state == isQueued {
+		if c.socket == k && c.state == IsQueued {
 			waiting++
 		}
 	}
@@ -118,5 +119,5 @@ func (o *oracle) fireSchedule(m *messages.FireSchedule) string {
 	o.newCall(k, id, &messages.Arrive{Tracking: id.Bytes(), Owner: k.config.Schedule.Owner}, m.Arguments)
 	o.settle(k)
 	o.scheduled(k)
-	return enqueuedAnswer(isQueued, false)
+	return enqueuedAnswer(IsQueued, false)
 }

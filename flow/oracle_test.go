@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow/apply"
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/flow/slot"
 	"github.com/elasticcode/flow/messages"
 )
@@ -117,7 +118,7 @@ type oNode struct {
 }
 
 func newOracle() *oracle {
-	return &oracle{group: partitionOfTests, nodes: map[messages.NodeID]*oNode{}, heard: map[uint32]uint64{}}
+	return &oracle{group: Partition, nodes: map[messages.NodeID]*oNode{}, heard: map[uint32]uint64{}}
 }
 
 // ------------------------------------------------------------------ looking
@@ -160,12 +161,12 @@ func (o *oracle) slot(n slot.Name) *oSlot {
 	return nil
 }
 
-func open(c *oCall) bool { return c.state == isQueued || c.state == isRunning }
+func open(c *oCall) bool { return c.state == IsQueued || c.state == IsRunning }
 
 // mailbox is what waits at a socket, the next one first.
 func (o *oracle) mailbox(k *oSocket) (box []*oCall) {
 	for _, c := range o.calls {
-		if c.socket == k && c.state == isQueued && c.retryAt == 0 {
+		if c.socket == k && c.state == IsQueued && c.retryAt == 0 {
 			box = append(box, c)
 		}
 	}
@@ -271,7 +272,7 @@ func (o *oracle) dispatch(p *oProcessor) {
 func (o *oracle) lease(p *oProcessor, c *oCall) {
 	l := p.least()
 	p.next = (slices.Index(p.credits, l) + 1) % len(p.credits)
-	c.state, c.slot = isRunning, l
+	c.state, c.slot = IsRunning, l
 	c.attempt++
 	l.leases = append(l.leases, oLease{c, c.attempt, false})
 	if c.socket.config.Ordered && c.socket.holder == nil {
@@ -337,7 +338,7 @@ func (o *oracle) end(c *oCall, state messages.CallState) { o.endWith(c, state, n
 func (o *oracle) endWith(c *oCall, state messages.CallState, done *messages.Complete) {
 	c.state, c.slot, c.retryAt, c.finished = state, nil, 0, o.now
 	c.socket.ended++
-	if state == isFailed || state == isExpired {
+	if state == IsFailed || state == IsExpired {
 		o.letters = append(o.letters, &oLetter{id: c.id, died: o.now, call: c})
 	}
 	if c.socket.holder == c {
@@ -352,16 +353,16 @@ func (o *oracle) endWith(c *oCall, state messages.CallState, done *messages.Comp
 }
 
 // requeue has a call wait again that has begun.
-func (o *oracle) requeue(c *oCall) { c.state, c.slot, c.retryAt, c.expires = isQueued, nil, 0, 0 }
+func (o *oracle) requeue(c *oCall) { c.state, c.slot, c.retryAt, c.expires = IsQueued, nil, 0, 0 }
 
 // release has a call wait again that has not begun.
 func (o *oracle) release(c *oCall) {
 	if c.expires != 0 && c.expires <= o.now {
 		c.failure = tooLate()
-		o.end(c, isExpired)
+		o.end(c, IsExpired)
 		return
 	}
-	c.state, c.slot = isQueued, nil
+	c.state, c.slot = IsQueued, nil
 }
 
 func tooLate() *messages.Failure {
@@ -381,7 +382,7 @@ func (o *oracle) charge(c *oCall, counter *uint32, limit uint32) {
 		o.requeue(c)
 	} else {
 		c.failure = &messages.Failure{Type: "quarantined", Message: fmt.Sprintf("its worker died, %d of %d: ", limit, limit)}
-		o.end(c, isFailed)
+		o.end(c, IsFailed)
 	}
 }
 
@@ -421,7 +422,7 @@ func (o *oracle) giveUp(l *oSlot, first func(*oCall)) {
 }
 
 func (o *oracle) cancel(c *oCall, state messages.CallState) {
-	if c.state == isRunning {
+	if c.state == IsRunning {
 		for i := range c.slot.leases {
 			if l := &c.slot.leases[i]; l.call == c {
 				l.aborting = true
@@ -617,9 +618,9 @@ func (o *oracle) enqueue(e *messages.Enqueue) string {
 		return "EXHAUSTED"
 	}
 	o.calls = append(o.calls, c)
-	c.state = isQueued
+	c.state = IsQueued
 	o.settle(k)
-	return enqueuedAnswer(isQueued, false)
+	return enqueuedAnswer(IsQueued, false)
 }
 
 func sizeOf(a *messages.Arguments) (n int) {
@@ -648,7 +649,7 @@ func (o *oracle) noRoom(k *oSocket, count, size int) string {
 func (o *oracle) full(k *oSocket, count, size int) bool {
 	waiting, bytes := 0, 0
 	for _, c := range o.calls {
-		if c.socket == k && c.state == isQueued {
+		if c.socket == k && c.state == IsQueued {
 			waiting++
 			bytes += c.size
 		}
@@ -699,7 +700,7 @@ func (o *oracle) enqueueBatch(e *messages.EnqueueBatch) string {
 	var head *oCall
 	for i, a := range e.Arguments {
 		c := &oCall{id: first.At(first.Index() + i), socket: k, content: string(e.Content), priority: e.Priority, size: sizeOf(a),
-			seq: uint64(len(o.calls) + 1), state: isQueued, inBlock: len(e.Arguments)}
+			seq: uint64(len(o.calls) + 1), state: IsQueued, inBlock: len(e.Arguments)}
 		c.sent = &messages.Enqueue{Id: c.id.Bytes(), Socket: e.Socket, Arguments: a, Tracking: c.id.Bytes(), Priority: e.Priority}
 		if head == nil {
 			head = c
@@ -711,7 +712,7 @@ func (o *oracle) enqueueBatch(e *messages.EnqueueBatch) string {
 		o.calls = append(o.calls, c)
 	}
 	o.settle(k)
-	return enqueuedAnswer(isQueued, false)
+	return enqueuedAnswer(IsQueued, false)
 }
 
 func (o *oracle) grant(g *messages.Grant) string {
@@ -848,14 +849,14 @@ func (o *oracle) outcome(c *oCall, m *messages.Complete) {
 	case messages.Outcome_OK:
 		if _, large := messages.ReadReference(m.Result); large || string(m.Result) == "1" {
 			c.result = m.Result
-			o.endWith(c, isFinished, m)
+			o.endWith(c, IsFinished, m)
 		} else {
 			c.failure = &messages.Failure{Type: "bad_result", Message: "the result is not JSON"}
-			o.end(c, isFailed)
+			o.end(c, IsFailed)
 		}
 	case messages.Outcome_BAD_RESULT:
 		c.failure = oFailure(m, "bad_result")
-		o.end(c, isFailed)
+		o.end(c, IsFailed)
 	case messages.Outcome_RELEASED:
 		if m.Started != 0 {
 			o.requeue(c)
@@ -878,11 +879,11 @@ func (o *oracle) outcome(c *oCall, m *messages.Complete) {
 		switch {
 		case int(c.tries) > retries || o.final(c.socket, failure):
 			c.failure = failure
-			o.end(c, isFailed)
+			o.end(c, IsFailed)
 		case delay == 0:
 			o.requeue(c)
 		default:
-			c.state, c.slot, c.retryAt, c.expires = isQueued, nil, o.now+delay, 0
+			c.state, c.slot, c.retryAt, c.expires = IsQueued, nil, o.now+delay, 0
 		}
 	}
 }
@@ -899,7 +900,7 @@ func (o *oracle) cancelCall(m *messages.Cancel) string {
 		return "GONE"
 	}
 	if open(c) {
-		o.cancel(c, isCancelled)
+		o.cancel(c, IsCancelled)
 	}
 	return "call " + c.state.String()
 }
@@ -915,13 +916,13 @@ func (o *oracle) tick() {
 	}
 	var all []due
 	for _, c := range o.calls {
-		if c.state != isQueued {
+		if c.state != IsQueued {
 			continue
 		}
 		expire := func() {
-			if c.state == isQueued && c.expires != 0 {
+			if c.state == IsQueued && c.expires != 0 {
 				c.failure = tooLate()
-				o.cancel(c, isExpired)
+				o.cancel(c, IsExpired)
 			}
 		}
 		switch {
@@ -967,7 +968,7 @@ func (o *oracle) nextTimer() (next int64) {
 		if c.expires != 0 {
 			at = c.expires
 		}
-		if c.state == isQueued && at != 0 && (next == 0 || at < next) {
+		if c.state == IsQueued && at != 0 && (next == 0 || at < next) {
 			next = at
 		}
 	}
@@ -1044,7 +1045,7 @@ func (o *oracle) removeSocket(r *messages.RemoveSocket) {
 	o.settle(k)
 	for _, c := range o.calls {
 		if r.Force && c.socket == k && open(c) {
-			o.cancel(c, isCancelled)
+			o.cancel(c, IsCancelled)
 		}
 	}
 }

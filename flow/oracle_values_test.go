@@ -1,4 +1,4 @@
-package flow
+package flow_test
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow/apply"
+	. "github.com/elasticcode/flow/flow/flowtest"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -131,23 +133,14 @@ func (e *episode) large() []byte {
 // putChunk is a random chunk of one of the texts.
 func (e *episode) putChunk() proto.Message {
 	i := e.rng.IntN(len(largeTexts))
-	return chunk(largeReferences[i], largeTexts[i], uint32(e.rng.IntN(int(largeReferences[i].Chunks()))))
-}
-
-func chunkOf(text []byte, index uint32) *messages.PutChunk {
-	return chunk(messages.ReferenceTo(text), text, index)
-}
-
-func chunk(r messages.Reference, text []byte, index uint32) *messages.PutChunk {
-	from, to := r.Chunk(index)
-	return &messages.PutChunk{Hash: r.Hash[:], Size: r.Size, Index: index, Data: text[from:to]}
+	return Chunk(largeReferences[i], largeTexts[i], uint32(e.rng.IntN(int(largeReferences[i].Chunks()))))
 }
 
 // putAll gives the chunks of what a reference stands for.
 func putAll(r messages.Reference) (all []proto.Message) {
 	if i := slices.Index(largeReferences, r); i >= 0 {
 		for index := range r.Chunks() {
-			all = append(all, chunk(r, largeTexts[i], index))
+			all = append(all, Chunk(r, largeTexts[i], index))
 		}
 	}
 	return all
@@ -159,7 +152,7 @@ func (e *episode) compareValues() {
 	for i, text := range largeTexts {
 		r := largeReferences[i]
 		v := e.oracle.value(r)
-		got := Chunks(e.state, r.Hash[:], 0, r.Chunks())
+		got := values.Chunks(e.state, r.Hash[:], 0, r.Chunks())
 		whole := bytes.Equal(bytes.Join(got, nil), text)
 		if want := v != nil && v.whole(); whole != want {
 			e.fatal("value %x of %d bytes is here: %v, want %v", r.Hash, r.Size, whole, want)

@@ -1,10 +1,11 @@
-package flow
+package flow_test
 
 import (
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
+	. "github.com/elasticcode/flow/flow/flowtest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -79,7 +80,7 @@ func (f *flowTest) atHome(socket string, c *messages.ConfigureSocket) {
 
 // publish is a random publish, now and then one that was sent before.
 func (f *flowTest) publish(e *episode) proto.Message {
-	name := fmt.Sprintf("Q%d", e.group-partitionOfTests)
+	name := fmt.Sprintf("Q%d", e.group-Partition)
 	if e.one(20) {
 		return &messages.RemoveQueue{Queue: name}
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/elasticcode/flow/flow/counters"
 	"github.com/elasticcode/flow/flow/dead"
 	"github.com/elasticcode/flow/flow/gate"
+	"github.com/elasticcode/flow/flow/gates"
+	"github.com/elasticcode/flow/flow/letters"
 	"github.com/elasticcode/flow/flow/slot"
 	"github.com/elasticcode/flow/flow/socket"
 	"github.com/elasticcode/flow/flow/timer"
@@ -86,7 +88,7 @@ func getArrival(view kv.View, id messages.CallID, withArguments bool, now int64)
 		return gate.JoinedCall(a.Id, c), true
 	}
 	c := gate.UnjoinedCall(a)
-	c.Waiting = explainArrival(view, a)
+	c.Waiting = gates.ExplainArrival(view, a)
 	if withArguments {
 		c.Arguments = gate.Given(a)
 	}
@@ -119,7 +121,7 @@ func Waiting(view kv.View) []string { return socket.Waiting(view) }
 func Standings(view kv.View) []*messages.Standing {
 	all := socket.Standings(view)
 	died := map[string]bool{}
-	for _, l := range dead.List(view, nil, maxLooked) {
+	for _, l := range dead.List(view, nil, letters.MaxExamined) {
 		died[dead.Open(view, l).Shown().Socket] = true
 	}
 	for _, s := range all {

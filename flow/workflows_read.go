@@ -2,6 +2,7 @@ package flow
 
 import (
 	"github.com/elasticcode/flow/flow/call"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/flow/workflow"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
@@ -13,7 +14,7 @@ func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStandi
 	id := messages.CallIDFrom(q.GetId())
 	c, ok := GetEnded(view, id)
 	if !ok {
-		return nil, Missing(view, "get", id)
+		return nil, retention.Missing(view, "get", id)
 	}
 	standing := &messages.WorkflowStanding{State: c.State}
 	if len(c.Workflow) > 0 {

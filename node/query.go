@@ -7,6 +7,12 @@ import (
 	"strconv"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/gates"
+	"github.com/elasticcode/flow/flow/letters"
+	"github.com/elasticcode/flow/flow/retention"
+	"github.com/elasticcode/flow/flow/schedules"
+	"github.com/elasticcode/flow/flow/sinks"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -36,14 +42,14 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		id := messages.CallIDFrom(q.Call.GetId())
 		call, ok := flow.GetCall(view, id, q.Call.GetArguments(), now)
 		if !ok {
-			return flow.Missing(view, "get", id)
+			return retention.Missing(view, "get", id)
 		}
 		to.Call = call
 	case *messages.QueryRequest_Explain:
 		id := messages.CallIDFrom(q.Explain.GetId())
 		why, ok := flow.Explain(view, id, now)
 		if !ok {
-			return flow.Missing(view, "explain", id)
+			return retention.Missing(view, "explain", id)
 		}
 		to.Explanation = why
 	case *messages.QueryRequest_Workflow:
@@ -70,25 +76,25 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		}
 		to.Page = flow.FindCalls(view, q.Find, cursor, now)
 	case *messages.QueryRequest_Gates:
-		gate, ok := flow.Gate(view, q.Gates.GetSocket())
+		gate, ok := gates.View(view, q.Gates.GetSocket())
 		if !ok {
 			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "its partition does not know it")
 		}
 		to.Gate = gate
 	case *messages.QueryRequest_Chunks:
-		to.Chunks = &messages.Chunks{Data: flow.Chunks(view, q.Chunks.GetHash(), q.Chunks.GetFirst(), min(q.Chunks.GetCount(), maxChunks))}
+		to.Chunks = &messages.Chunks{Data: values.Chunks(view, q.Chunks.GetHash(), q.Chunks.GetFirst(), min(q.Chunks.GetCount(), maxChunks))}
 	case *messages.QueryRequest_Schedules:
-		to.Schedules = flow.Schedules(view)
+		to.Schedules = schedules.List(view)
 	case *messages.QueryRequest_Sinks:
-		to.Sinks = flow.Sinks(view, q.Sinks.GetSink())
+		to.Sinks = sinks.List(view, q.Sinks.GetSink())
 	case *messages.QueryRequest_Waiting:
 		to.Waiting = flow.Waiting(view)
 	case *messages.QueryRequest_Standings:
 		to.Standings = flow.Standings(view)
 	case *messages.QueryRequest_Dead:
-		to.Dead = flow.DeadLetters(view, q.Dead)
+		to.Dead = letters.List(view, q.Dead)
 	case *messages.QueryRequest_Redrive:
-		replies, err := flow.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
+		replies, err := letters.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
 		if err != nil {
 			return err
 		}

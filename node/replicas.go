@@ -14,6 +14,9 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/retention"
+	"github.com/elasticcode/flow/flow/schedules"
+	"github.com/elasticcode/flow/flow/slots"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
@@ -268,11 +271,11 @@ func read[T any](s state, f func(kv.View) T) (out T) {
 func (s state) Sessions() []string { return read(s, flow.Sessions) }
 
 func (s state) Leases(session string) []*messages.Start {
-	return read(s, func(v kv.View) []*messages.Start { return flow.Leases(v, session) })
+	return read(s, func(v kv.View) []*messages.Start { return slots.Leases(v, session) })
 }
 
 func (s state) Aborts(session string) []*messages.Abort {
-	return read(s, func(v kv.View) []*messages.Abort { return flow.Aborts(v, session) })
+	return read(s, func(v kv.View) []*messages.Abort { return slots.Aborts(v, session) })
 }
 
 // NextTimer is by this machine's clock: the log's time may be another.
@@ -290,7 +293,7 @@ func (s state) NextTimer() (at int64, ok bool) {
 	return at, ok
 }
 
-func (s state) Schedules() []*messages.ScheduleState { return read(s, flow.Schedules) }
+func (s state) Schedules() []*messages.ScheduleState { return read(s, schedules.List) }
 
 func (s state) Lookup(id messages.CallID) (call *messages.Call, ok bool) {
 	call = read(s, func(v kv.View) (c *messages.Call) {
@@ -301,7 +304,7 @@ func (s state) Lookup(id messages.CallID) (call *messages.Call, ok bool) {
 }
 
 func (s state) Missing(op string, id messages.CallID) error {
-	return read(s, func(v kv.View) error { return flow.Missing(v, op, id) })
+	return read(s, func(v kv.View) error { return retention.Missing(v, op, id) })
 }
 
 func (s state) Ended(first messages.CallID, count int, known messages.Known) (ended []*messages.Call, there bool) {

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/sinks"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
@@ -73,7 +73,7 @@ func (f *nodeFigures) ofSinks(to scrape, group string, r *replica) {
 		var behind, missed int64
 		failing := false
 		_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read tells nothing
-			for _, p := range flow.Sinks(view, o.Id) {
+			for _, p := range sinks.List(view, o.Id) {
 				behind, missed, failing = behind+p.Behind, missed+p.Missed, failing || p.Failing != 0
 			}
 			return nil

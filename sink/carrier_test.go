@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/sinks"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -178,7 +179,7 @@ func (s *place) set(change func()) {
 
 func (p *partition) progress(t *testing.T) (all []*messages.SinkProgress) {
 	t.Helper()
-	if err := p.View(func(view kv.View, _ uint64) error { all = flow.Sinks(view, "S"); return nil }); err != nil {
+	if err := p.View(func(view kv.View, _ uint64) error { all = sinks.List(view, "S"); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	return all

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/sinks"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/wake"
@@ -79,7 +79,7 @@ func (s *stream) run(ctx context.Context) {
 func (s *stream) look() {
 	var sockets []string
 	err := s.partition.View(func(view kv.View, _ uint64) error {
-		for _, p := range flow.Sinks(view, s.sink.Id) {
+		for _, p := range sinks.List(view, s.sink.Id) {
 			if s.told = max(s.told, p.Error); p.Behind > 0 {
 				sockets = append(sockets, p.Socket)
 			}
@@ -93,7 +93,7 @@ func (s *stream) look() {
 }
 
 // next gives what is to be written next, and says whether there may be more. Sockets take turns.
-func (s *stream) next() (all []flow.Shipment, full bool) {
+func (s *stream) next() (all []sinks.Shipment, full bool) {
 	s.mu.Lock()
 	order, heard := slices.Clone(s.order), maps.Clone(s.waiting)
 	s.mu.Unlock()
@@ -101,7 +101,7 @@ func (s *stream) next() (all []flow.Shipment, full bool) {
 	empty := map[string]bool{}
 	err := s.partition.View(func(view kv.View, _ uint64) error {
 		for _, socket := range order {
-			shipment := flow.ShipmentTo(view, s.sink.Id, socket, calls, bytes)
+			shipment := sinks.ShipmentTo(view, s.sink.Id, socket, calls, bytes)
 			if shipment.From == shipment.To {
 				empty[socket] = true
 				continue
@@ -134,7 +134,7 @@ func (s *stream) next() (all []flow.Shipment, full bool) {
 }
 
 // ship writes calls, and notes that.
-func (s *stream) ship(ctx context.Context, all []flow.Shipment) error {
+func (s *stream) ship(ctx context.Context, all []sinks.Shipment) error {
 	var calls []*messages.Call
 	for _, shipment := range all {
 		calls = append(calls, shipment.Calls...)
@@ -170,7 +170,7 @@ func (s *stream) ship(ctx context.Context, all []flow.Shipment) error {
 // dropped is why calls are missed that were not there any more.
 const dropped = "it was dropped before the sink took it"
 
-func moved(s flow.Shipment) *messages.SinkMove {
+func moved(s sinks.Shipment) *messages.SinkMove {
 	m := &messages.SinkMove{Socket: s.Socket, From: s.From, To: s.To, Missed: s.Missed}
 	if s.Missed > 0 {
 		m.Reason = dropped
@@ -179,7 +179,7 @@ func moved(s flow.Shipment) *messages.SinkMove {
 }
 
 // upTo gives the moves up to a call that a sink refuses, which is missed.
-func upTo(all []flow.Shipment, r *Refusal) (moves []*messages.SinkMove) {
+func upTo(all []sinks.Shipment, r *Refusal) (moves []*messages.SinkMove) {
 	before := 0
 	for _, s := range all {
 		if r.Call < before+len(s.Calls) {

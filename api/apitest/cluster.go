@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -69,7 +70,7 @@ func (w *world) Await(ctx context.Context, id messages.CallID) (*messages.Call, 
 	call, ok := flow.GetCall(w.Groups[id.Partition()].state, id, false, w.now)
 	if !ok {
 		defer w.Mu.Unlock()
-		return nil, flow.Missing(w.Groups[id.Partition()].state, "wait for", id)
+		return nil, retention.Missing(w.Groups[id.Partition()].state, "wait for", id)
 	}
 	ended := make(chan *messages.Call, 1)
 	if call.Finished != 0 {

@@ -5,6 +5,10 @@ import (
 	"strconv"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/gates"
+	"github.com/elasticcode/flow/flow/letters"
+	"github.com/elasticcode/flow/flow/retention"
+	"github.com/elasticcode/flow/flow/schedules"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,7 +21,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		id := messages.CallIDFrom(q.GetCall().Id)
 		call, ok := flow.GetCall(state, id, q.GetCall().Arguments, now)
 		if !ok {
-			return nil, flow.Missing(state, "get", id)
+			return nil, retention.Missing(state, "get", id)
 		}
 		response.Call = call
 	case q.GetList() != nil:
@@ -34,17 +38,17 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		}
 		response.Page = flow.FindCalls(state, q.GetFind(), cursor, now)
 	case q.GetGates() != nil:
-		gate, ok := flow.Gate(state, q.GetGates().Socket)
+		gate, ok := gates.View(state, q.GetGates().Socket)
 		if !ok {
 			return nil, messages.Errorf(messages.NotFound, "get gate", "socket "+q.GetGates().Socket, "its partition does not know it")
 		}
 		response.Gate = gate
 	case q.GetSchedules() != nil:
-		response.Schedules = flow.Schedules(state)
+		response.Schedules = schedules.List(state)
 	case q.GetDead() != nil:
-		response.Dead = flow.DeadLetters(state, q.GetDead())
+		response.Dead = letters.List(state, q.GetDead())
 	case q.GetRedrive() != nil:
-		replies, err := flow.WouldRedrive(state, messages.GroupID(q.Group), now, q.GetRedrive())
+		replies, err := letters.WouldRedrive(state, messages.GroupID(q.Group), now, q.GetRedrive())
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +57,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		id := messages.CallIDFrom(q.GetExplain().Id)
 		why, ok := flow.Explain(state, id, now)
 		if !ok {
-			return nil, flow.Missing(state, "explain", id)
+			return nil, retention.Missing(state, "explain", id)
 		}
 		response.Explanation = why
 	case q.GetWorkflow() != nil:

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -36,7 +36,7 @@ func (w *world) Fetch(_ context.Context, from messages.GroupID, r messages.Refer
 	defer w.Mu.Unlock()
 	var text []byte
 	var err error
-	for i, chunk := range flow.Chunks(w.Groups[from].state, r.Hash[:], 0, r.Chunks()) {
+	for i, chunk := range values.Chunks(w.Groups[from].state, r.Hash[:], 0, r.Chunks()) {
 		if text, err = r.AppendChunk(text, chunk, uint32(i)); err != nil {
 			return nil, err
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
@@ -155,8 +156,8 @@ func (w *world) deliver() {
 			}
 			for _, m := range pending {
 				again = true
-				for _, r := range flow.Sent(w.Groups[from].state, m.To, m.Seq, m.Seq) {
-					for i, chunk := range flow.Chunks(w.Groups[from].state, r.Hash[:], 0, r.Chunks()) {
+				for _, r := range values.Sent(w.Groups[from].state, m.To, m.Seq, m.Seq) {
+					for i, chunk := range values.Chunks(w.Groups[from].state, r.Hash[:], 0, r.Chunks()) {
 						w.step(m.To, &messages.PutChunk{Hash: r.Hash[:], Size: r.Size, Index: uint32(i), Data: chunk})
 					}
 				}
