@@ -7,7 +7,7 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(shell git describe --always --dirty 2>/dev/null || echo dev)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test unit race packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test lane-timed lane-untimed unit race race-build packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -46,16 +46,31 @@ install: build ## into PREFIX/bin: flow-node, also as node where no other node i
 	ln -sf flowcli $(PREFIX)/bin/flow
 	ln -sf flowcli $(PREFIX)/bin/pyfi
 
-# One after the other: beside other work, tests of several nodes take as long as all of it together. Only what `make e2e`
-# leaves of the CPUs while it waits for nodes goes to golangci-lint, whose first build takes minutes.
-test: lint-known unit race python ui-test e2e-and-lint-new sim ## all the tests, with the sizes that a change can wait for
+# Two lanes side by side. Tests with real processes and clocks have the CPUs when they want them; what only
+# computes, and has no deadline to miss, gets what these leave while they wait.
+TIMED   = ui-check python e2e ui-test unit race
+UNTIMED = lint-known race-build sim lint-new
+
+test: build packages ui-browser ## all the tests, with the sizes that a change can wait for
+	@$(MAKE) --no-print-directory -j2 lane-timed lane-untimed
 	@test -z '$(SHORT)' || echo 'All passed. `make long` has the large sizes, more seeds and the long drills.'
 
-e2e-and-lint-new: build packages
-	@$(MAKE) --no-print-directory -j2 --output-sync=target e2e lint-new-aside
+# A lane goes on after a stage has failed, so that one run names all that is wrong.
+lane = failed=; for stage in $(1); do began=$$(date +%s); \
+  if MAKEFLAGS= $(2) $(MAKE) --no-print-directory -o build GO='$(GO)' SHORT='$(SHORT)' $$stage; \
+  then echo "== $$stage: passed in $$(($$(date +%s) - began)) s"; else echo "== $$stage: FAILED"; failed="$$failed $$stage"; fi; \
+  done; test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
 
-lint-new-aside:
-	@nice -n 19 $(MAKE) --no-print-directory lint-new
+lane-timed:
+	@$(call lane,$(TIMED))
+
+lane-untimed:
+	@$(call lane,$(UNTIMED),nice -n 19)
+
+# A version manager's shim takes longer to start than Python itself, and the tests start thousands.
+ifneq ($(findstring /shims/,$(shell command -v python3)),)
+test unit race python e2e ui-test: export PATH := $(shell python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$(PATH)
+endif
 
 # Sizes, seeds and drills that a test leaves out with -short.
 SHORT = -short
@@ -78,6 +93,9 @@ unit: ## unit tests of every package; those with goroutines run in `make race`, 
 race: ## the packages with goroutines, under the race detector (which needs a C compiler)
 	@$(if $(HAS_CC),set -x; GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(TEST) -race -short $(RACED:%=./%/...),echo 'race: SKIPPED, there is no C compiler')
 
+race-build:
+	@$(if $(HAS_CC),CGO_ENABLED=1 $(GO) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null)
+
 packages: ## what faults of disks and networks, and sinks need: strace, nft, ip, servers (Debian, as root); what is missing is named as SKIPPED
 	@for c in strace nft ip nsenter redis-server; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
 	ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing="$$missing postgres"; \
@@ -99,16 +117,17 @@ e2e-0 e2e-1:
 python: build ## the Python package, by itself and against a node
 	PYTHONDONTWRITEBYTECODE=1 python3 -m unittest discover -s sdk/python/tests
 
-wheel: ## the Python package as a file in bin/, for `pip install`; this needs python3 alone
+wheel: ## the Python packages as files in bin/, for `pip install`; this needs python3 alone
 	@mkdir -p bin
 	cd sdk/python && PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=build python3 -c 'import backend; print("bin/" + backend.build_wheel("../../bin"))'
+	cd sdk/pyfi && python3 -Bc 'import pyfi_backend as b; print("bin/" + b.PYFI.build_wheel("../../bin"))'
 
 chaos: build packages ## the shipped binaries on real disks under faults for CHAOS_TIME (10m); CHAOS_SEED repeats the draws
 	CHAOS_TIME=$${CHAOS_TIME:-10m} $(GO) test -count=1 -timeout 2h -tags e2e -v -run '^TestChaos' ./sim/chaos/
 
-lint: lint-known lint-new ## gofmt, vet, golangci-lint, ruff, mypy, and the types of TypeScript and JavaScript
+lint: lint-known ui-check lint-new ## gofmt, vet, golangci-lint, ruff, mypy, and the types of TypeScript and JavaScript
 
-lint-known: check-generated lint-python ui-check
+lint-known: check-generated lint-python
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo 'run gofmt -w on these files'; exit 1; }
 	$(GO) vet ./...
 	$(GO) mod tidy -diff
@@ -155,7 +174,7 @@ ui-check: ## check the types of the web UI, and of what runs functions in Node.j
 
 ui-browser:
 	@if command -v chromium >/dev/null || [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then exit 0; fi; \
-	echo 'installing chromium'; { apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium >/dev/null; } || \
+	echo 'installing chromium'; { apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium chromium-headless-shell >/dev/null; } || \
 		echo 'ui-browser: it cannot be installed; what needs it is SKIPPED'
 
 ui-test: build ui-browser ## the web UI in a real Chromium, on a real node

@@ -119,9 +119,10 @@ func simulate(t *testing.T, g *Guest, o Options) *Result {
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	t.Parallel()
 	o := Options{Seed: seed(), Nodes: 3, For: Settle + 10*time.Second, Faults: Kinds(), Buggify: Points(), Snapshot: DefaultSnapshot}
+	g := guest(t) // first, so that the other process finds it compiled
 	other := make(chan string)
 	go func() { other <- onOneProcessor(t, o) }()
-	r := simulate(t, guest(t), o)
+	r := simulate(t, g, o)
 	if again := <-other; again != r.Hash {
 		t.Errorf("bin/sim run --seed %d --for %s has the hash %s, and on one processor %s", o.Seed, o.For, r.Hash, again)
 	}
