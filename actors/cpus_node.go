@@ -115,6 +115,14 @@ func (n *nodeCPUs) started(c *claim) {
 	n.tell(n.cpus.started(c, time.Now()))
 }
 
+// stays takes back the end of a worker that is needed. No other ends in its place: the choice could
+// fall on the same one again and again, as on one whose call is in line to get its CPU back.
+func (n *nodeCPUs) stays(c *claim) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	c.worker, c.used = true, time.Now()
+}
+
 func (n *nodeCPUs) ready(c *claim, process int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

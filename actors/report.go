@@ -126,6 +126,9 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		Processor: d.Processor.Id, Commit: p.ResolvedCommit, Epoch: d.Deployment.GetDeployment().GetEpoch(),
 	}
 	alive, failure, tight, wanted := 0, "", "", environmentOf(d.Processor)
+	// A slot that is ready without a worker counts only once the code is known to start.
+	first := a.slots[slotKey{d.Deployment.Id, 0}]
+	starts := p.Proven || first != nil && first.status.ready && first.status.job.key == wanted
 	for key, p := range a.slots {
 		if key.deployment != d.Deployment.Id {
 			continue
@@ -134,7 +137,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		if p.status.job == nil || p.status.job.key != wanted {
 			continue // it still runs other code
 		}
-		if p.status.ready && !p.stopping {
+		if p.status.ready && !p.stopping && (starts || p.status.pid != 0) {
 			r.Running++
 			tight = max(tight, p.job.tooTight(p.status.life)) // the same text in whatever order slots come
 		}

@@ -37,6 +37,7 @@ type slot struct {
 	returning  bool // it could go on, and is in line
 	dismissing bool // its worker is about to be gone
 	resting    bool // the next worker starts with the next call
+	surplus    bool // its worker is to end once it has shown that the code starts
 	queueing   alarmClock
 	emptied    time.Time     // when the last call ended, if none has come since
 	nextIn     time.Duration // how soon after the last call another one came; 0: not soon
@@ -253,7 +254,7 @@ func (s *slot) swap(c actor.Context) {
 // one of new code always starts: only that shows that it does.
 func (s *slot) hire(c actor.Context) {
 	s.keep(c)
-	first := s.key.number == 0 && !s.job.proven && !s.proven || s.keeps()
+	first := s.proves() || s.keeps()
 	if rests := s.resting || s.job.spare || !s.cpus.spare(s.claim); s.job.echo || rests && !first && !s.onCPU {
 		s.resting = false
 		s.report(c, &slotStatus{ready: true})
@@ -264,9 +265,12 @@ func (s *slot) hire(c actor.Context) {
 	s.start(c)
 }
 
+// proves says whether the slot has yet to show that a worker starts with its code.
+func (s *slot) proves() bool { return s.key.number == 0 && !s.job.proven && !s.proven }
+
 // start starts a worker.
 func (s *slot) start(c actor.Context) {
-	s.resting = false
+	s.resting, s.surplus = false, false
 	s.cpus.started(s.claim)
 	// The producer runs in the owner's goroutine when that starts again.
 	system, workers, env, processor, self := s.system, s.workers, s.job.environment, s.job.name, c.Self()
@@ -313,6 +317,10 @@ func (s *slot) ready(c actor.Context, m *ready) {
 	s.report(c, &slotStatus{ready: true, pid: m.pid, dir: m.dir, life: m.life})
 	s.grant(c)
 	s.feed(c)
+	if s.surplus {
+		s.surplus = false
+		s.endWorker(c)
+	}
 }
 
 func (s *slot) report(c actor.Context, status *slotStatus) {

@@ -140,7 +140,10 @@ func (s *slot) endWorker(c actor.Context) {
 	switch {
 	case s.owner == nil || s.dismissing:
 	case s.onCPU || s.fed > 0 || s.stopping || s.cpus.isBusy(s.claim):
-		s.cpus.started(s.claim) // it works again
+		s.cpus.stays(s.claim) // it works again
+	case s.proves():
+		// Its successor would start at once and end another slot's first worker, and so on for ever.
+		s.surplus = true
 	default:
 		s.resting = true
 		s.dismiss(c)

@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -185,7 +186,13 @@ func (l *lab) spawnAll(n int, name func(int) string) {
 	for range 4 {
 		spawning.Go(func() {
 			for module := range next {
-				if out, err := l.w.CLI(l.t.Context(), strings.Join(l.w.Addresses(), ","), nil, "spawn", "-g", l.repository, "-m", module); err != nil || out.Code != 0 {
+				if l.t.Failed() {
+					continue
+				}
+				ctx, cancel := context.WithTimeout(l.t.Context(), soon)
+				out, err := l.w.CLI(ctx, strings.Join(l.w.Addresses(), ","), nil, "spawn", "-g", l.repository, "-m", module)
+				cancel()
+				if err != nil || out.Code != 0 {
 					l.t.Errorf("spawn %s: %v\n%s", module, err, out.Stderr)
 				}
 			}
@@ -196,6 +203,9 @@ func (l *lab) spawnAll(n int, name func(int) string) {
 	}
 	close(next)
 	spawning.Wait()
+	if l.t.Failed() {
+		l.t.FailNow()
+	}
 	l.t.Logf("%d modules were spawned in %s", n, time.Since(began).Round(time.Millisecond))
 }
 

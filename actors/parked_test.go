@@ -1,0 +1,57 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// slowStarts lets virtual time pass with each start, so that endless starts fail a test and do not hang it.
+type slowStarts struct{ Workers }
+
+func (s slowStarts) Start(ctx context.Context, env messages.Environment, events func(...Event)) (Worker, error) {
+	time.Sleep(50 * time.Millisecond)
+	return s.Workers.Start(ctx, env, events)
+}
+
+// TestMoreNewProcessorsThanParkedWorkers: their first workers do not end each other while they load.
+func TestMoreNewProcessorsThanParkedWorkers(t *testing.T) {
+	const processors = 3 * parkedPerCPU
+	for _, status := range []string{"running", "failed"} {
+		t.Run(status, func(t *testing.T) {
+			inWorld(t, 1, 1, func(t *testing.T, w *world) {
+				workers := w.workers[lead1]
+				workers.set(func(f *fakeWorkers) { f.load, f.broken = time.Second, status == "failed" })
+				w.agents[lead1].workers = slowStarts{workers}
+				var all Assignments
+				for i := range processors {
+					p, d := w.processor("c1"), w.deployment(lead1, 1)
+					p.Id, d.Id = fmt.Sprint("p", i), fmt.Sprint("d", i)
+					d.GetDeployment().Processor = p.Id
+					all.Assignments = append(all.Assignments, Assignment{Processor: p, Deployment: d})
+				}
+				w.agents[lead1].Assign(all)
+				w.until("all are "+status, 10*time.Second, func() bool {
+					said := lastReport(w).Deployments
+					return len(said) == processors && !slices.ContainsFunc(said, func(d *messages.DeploymentReport) bool { return d.Status != status })
+				})
+				if alive, started := workers.count(); status == "running" && (alive != parkedPerCPU || started != processors) {
+					t.Errorf("%d workers started and %d stay, want %d and %d", started, alive, processors, parkedPerCPU)
+				}
+			})
+		})
+	}
+}
+
+// TestSlotsWithoutWorkersDoNotProveCode: there are more slots than workers may wait, and no worker starts.
+func TestSlotsWithoutWorkersDoNotProveCode(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		w.workers[lead1].set(func(f *fakeWorkers) { f.load, f.broken = time.Second, true })
+		w.place("c1", on(3*parkedPerCPU))
+		w.until("it has failed", 10*time.Second, reports(w, "failed", 0))
+	})
+}
