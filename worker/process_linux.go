@@ -2,10 +2,12 @@ package worker
 
 import (
 	"bufio"
+	"cmp"
 	"log/slog"
 	"net"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 )
 
@@ -127,15 +129,15 @@ func (p *Process) run(report *bufio.Reader) {
 // then the worker's processes are found by their mark and ended here.
 func (p *Process) guard(report *bufio.Reader) {
 	line, _ := report.ReadString('\n')
+	// The reason comes first: what follows may take longer than run waits for one.
+	p.end(cmp.Or(strings.TrimSuffix(line, "\n"), "was ended: its watchdog died"))
 	_ = p.watchdog.Wait() // how it ended is in its report, or does not matter
 	if line == "" {
-		line = "was ended: its watchdog died\n"
 		p.log.Warn("a worker's watchdog died", "pid", p.pid)
 		if left := endMarked([]mark{p.mark}, p.pid); left > 0 {
 			p.log.Error("processes of a worker cannot be killed", "pid", p.pid, "processes", left)
 		}
 	}
-	p.end(line[:len(line)-1])
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.gone)
