@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -27,6 +28,8 @@ type shell struct {
 	columns int    // of the terminal; 0: none
 	screen  bool   // what it writes goes to a terminal
 	live    []discovery.Entry
+
+	patience time.Duration // with nodes that do not answer; 0: hardly any
 }
 
 func newShell(t *testing.T, f *fake) *shell {
@@ -64,7 +67,7 @@ func (s *shell) runWith(ctx context.Context, stdin io.Reader, args ...string) ra
 		user:     func() string { return "joe" },
 		live:     func() ([]discovery.Entry, error) { return s.live, nil },
 		runNode:  func(_ context.Context, flags []string) error { _, err := fmt.Fprintln(&out, "node", flags); return err },
-		patience: 50 * time.Millisecond,
+		patience: cmp.Or(s.patience, 50*time.Millisecond),
 		columns:  func() int { return s.columns },
 		told:     10 * time.Millisecond,
 	})

@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -39,9 +41,10 @@ func TestANodeLeavesOnceItIsStopped(t *testing.T) {
 func TestWhoIsStoppedNeedNotBeAsked(t *testing.T) {
 	f := twoNodes()
 	other := f.serve(t)
-	stopped := &fake{objects: f.objects}
+	stopped := &fake{objects: slices.Clone(f.objects)}
 	f.objects[0].Spec = &messages.Object_Node{Node: &messages.Node{ApiAddress: other}}
 	s, looks := newShell(t, stopped), 0
+	s.patience = time.Minute // it must last until the other node is asked
 	stopped.onNetwork = func() {
 		if looks++; looks == 4 { // it has said where the others are, and is stopped
 			stopped.stop()
@@ -55,15 +58,16 @@ func TestWhoIsStoppedNeedNotBeAsked(t *testing.T) {
 		t.Errorf("the other node knows %v", f.objects)
 	}
 
+	f.stop()
 	stopped = &fake{objects: twoNodes().objects}
-	stopped.objects[0].Spec = &messages.Object_Node{Node: &messages.Node{ApiAddress: "127.0.0.1:1"}}
+	stopped.objects[0].Spec = &messages.Object_Node{Node: &messages.Node{ApiAddress: other}}
 	s, looks = newShell(t, stopped), 0
 	stopped.onNetwork = func() {
 		if looks++; looks == 4 {
 			stopped.stop()
 		}
 	}
-	complains(t, s.run("node", "drain", "node2", "--leave"), 5, "flowcli --api 127.0.0.1:1 delete node node2")
+	complains(t, s.run("node", "drain", "node2", "--leave"), 5, "flowcli --api "+other+" delete node node2")
 }
 
 func TestOthersAreAskedAsTheFirstWas(t *testing.T) {
