@@ -32,7 +32,7 @@ type leader struct {
 	looking bool       // the next Tick is about to be looked for
 	ticking bool
 
-	schedules schedules
+	schedules timetable
 
 	verifying bool // that this node leads, for a session that seems unknown
 }

@@ -41,9 +41,9 @@ type Calendar interface {
 	Arguments(socket string, s *messages.Schedule, nominal int64) (arguments *messages.Arguments, misfit string)
 }
 
-// schedules are those of a partition's sockets, at its leader: when each ticks
+// timetable holds the schedules of a partition's sockets, at its leader: when each ticks
 // next.
-type schedules struct {
+type timetable struct {
 	began int64 // microseconds: since when this node has led
 	due   map[string]*dueTick
 	clock alarmClock
