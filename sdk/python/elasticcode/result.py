@@ -9,9 +9,9 @@ import time
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, cast
 
-from . import _notebook, _values, _wire
+from . import _notebook, _time, _values, _wire
 from ._members import Members
-from .errors import FlowError, Gone, NotFound, Timeout, remote_error
+from .errors import FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
 if TYPE_CHECKING:
     from ._batch import Batch
@@ -115,8 +115,8 @@ class Result(Generic[R]):
     def done(self) -> bool:
         return self._call is not None or self._error is not None or self._durable.is_set() and self.state in _ENDS
 
-    def get(self, timeout: float | None = None) -> R:
-        """Waits for the value, for so many seconds at most; then the call goes on, and one may ask again."""
+    def get(self, timeout: float | str | None = None) -> R:
+        """Waits for the value, at most for so many seconds or a time such as "10m"; then the call goes on, and one may ask again."""
         error = self.exception(timeout)
         if error is not None:
             raise error
@@ -125,10 +125,11 @@ class Result(Generic[R]):
 
     result = get
 
-    def exception(self, timeout: float | None = None) -> FlowError | None:
+    def exception(self, timeout: float | str | None = None) -> FlowError | None:
         """Waits like get(), and gives what the call failed with; None: it has a value."""
         if self._call is not None or self._error is not None:
             return self._error
+        timeout = None if timeout is None else _time.seconds(timeout)
         until = None if timeout is None else time.monotonic() + timeout
         left, asked, moving = _wire.TURN, False, _notebook.Moving.of(self)
         with _wire.lent_cpu(blocks=True):
@@ -262,11 +263,11 @@ class Result(Generic[R]):
 
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
         """Answers an event that it waits for; path names the part if several wait for the same one."""
-        self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": path, "data": _values.encode(value)})
+        self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "data": _values.encode(value)})
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:
         """Refuses an event: the part fails with this reason."""
-        self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": path, "refuse": True, "reason": reason})
+        self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "refuse": True, "reason": reason})
 
     def rerun(self, start: str | None = None, given: Any = ..., same_code: bool = False) -> Result[R]:
         """Runs a workflow that has ended again, as a new one: from where it failed, or from the part at a path, "root" being all of it.
@@ -274,21 +275,21 @@ class Result(Generic[R]):
         What had finished before is taken over. given is what comes in there, in place of what came in before. It runs
         today's code, or with same_code that with which the old one began.
         """
-        request = {"id": self._workflow()["id"], "from": start or "", "key": _wire.new_key(), "sameCode": same_code}
+        request = {"id": self._workflow()["id"], "from": _path(start), "key": _wire.new_key(), "sameCode": same_code}
         if given is not ...:
             request["data"] = _values.encode(given)
         return Result(str(self._ask("Workflows/Rerun", request)["id"]), network=self._network)
 
     def tree(self, path: str = "") -> str:
         """The workflow's tree with what has become of each part, as `flowcli workflow show` prints it; or the part at a path."""
-        return _Text("\n".join(self._ask("Workflows/Get", {"id": self._workflow()["id"], "path": path})["lines"]))
+        return _Text("\n".join(self._ask("Workflows/Get", {"id": self._workflow()["id"], "path": _path(path)})["lines"]))
 
     def logs(self, path: str = "") -> str:
         """What the function has printed; of a workflow, what its steps have, or those at a path, each line behind the step's path."""
         answer = self._ask("Tasks/Logs", {"id": self.id})
         call, texts = answer.get("call", {}), [_printed(answer)]
         if call.get("isWorkflow") or call.get("workflow"):
-            for step in self._ask("Workflows/Get", {"id": call.get("workflow") or self.id, "path": path, "steps": True}).get("steps", ()):
+            for step in self._ask("Workflows/Get", {"id": call.get("workflow") or self.id, "path": _path(path), "steps": True}).get("steps", ()):
                 with contextlib.suppress(Gone, NotFound):  # retention has dropped it meanwhile
                     place = f"[{step['path']}] " if step.get("path") else ""
                     texts += [place + line + "\n" for line in _printed(self._ask("Tasks/Logs", {"id": step["call"]})).splitlines()]
@@ -303,6 +304,13 @@ class Result(Generic[R]):
             return f"<Result: not sent: {self._error}>"
         stands = self._call["state"] if self._call else "sent" if self._id else "being sent"
         return f"<Result {self._id or '…'}: {stands}>"
+
+
+def _path(path: object) -> str:
+    """Paths look like numbers and are none: 0.1 and 0.10 are different parts."""
+    if path is not None and not isinstance(path, str):
+        raise Refused(f'the path of a part is a text in quotes, such as "0" or "0.17", not {path!r}')
+    return path or ""
 
 
 def _printed(answer: Mapping[str, Any]) -> str:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 from . import _batch, _values, _wire
 from .errors import Refused
 from .result import Result
-from .tree import Sockets, Tree
+from .tree import Sockets, Tree, elements_of
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -80,7 +80,7 @@ class Socket(Sockets, Generic[P, R]):
         retries: int | None = None,
         retry_delay: float | str | None = None,
         timelimit: float | str | None = None,
-        no_retry: Sequence[str | type[BaseException]] | None = None,
+        no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
     ) -> Socket[P, R]:
         """The same socket, with what its next calls have: a key makes one that is sent twice run once.
 
@@ -91,7 +91,8 @@ class Socket(Sockets, Generic[P, R]):
         policy = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit}
         other._policy = {**self._policy, **{name: value for name, value in policy.items() if value is not None}}
         if no_retry is not None:
-            other._policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in no_retry]
+            kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry
+            other._policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in kinds]
         given = {"key": key, "priority": priority, "tracking": tracking}
         other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
         return other
@@ -105,7 +106,7 @@ class Socket(Sockets, Generic[P, R]):
         if errors not in ("stop", "collect") or concurrency < 1:
             raise Refused("errors is stop or collect, and concurrency at least 1")
         due: queue.SimpleQueue[Result[Any]] = queue.SimpleQueue()
-        rest, step = iter(over), max(1, concurrency // 4)
+        rest, step = elements_of(over), max(1, concurrency // 4)
         more, under_way = True, 0
         while more or under_way:
             while more and under_way <= concurrency - step:  # a quarter at a time, so that they go together
@@ -163,7 +164,7 @@ class Socket(Sockets, Generic[P, R]):
         if "priority" in self._options:
             fields["priority"] = self._options["priority"]
         if over is not None:
-            fields["over"] = list(over)
+            fields["over"] = list(elements_of(over))
         if concurrency is not None:
             fields["concurrency"] = concurrency
         if errors is not None:

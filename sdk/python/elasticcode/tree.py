@@ -7,6 +7,8 @@ its result is the list of theirs in declared order.
 
 from __future__ import annotations
 
+import inspect
+import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Generic, TypeVar
 
@@ -33,7 +35,18 @@ def document(part: Part) -> dict[str, Any]:
         return document(part.step())
     if isinstance(part, Result):
         raise Refused(f"{part!r} has been sent already; a part of a workflow is written socket.step(…)")
+    if isinstance(getattr(part, "__self__", None), (Sockets, Tree)):
+        raise Refused(f"{part.__name__} of {part.__self__!r} lacks its parentheses: a part of a workflow is written socket.step(…) or socket.map(…)")
+    if inspect.isfunction(part):
+        raise Refused(f"{part.__name__} is a function of this process, no part of a workflow: write Socket({part.__name__})")
     raise Refused(f"{part!r} is a value, no part of a workflow: a call in it is written socket.step(…), not socket(…)")
+
+
+def elements_of(over: Iterable[Any]) -> Iterator[Any]:
+    """What a map or a stream goes through. A text is more often a file's name or content than meant as its characters."""
+    if isinstance(over, str):
+        warnings.warn("each character of this text becomes a call: give a list, such as text.splitlines(), or list(text) if that is meant", stacklevel=3)
+    return iter(over)
 
 
 class Tree(Generic[R]):
@@ -68,7 +81,7 @@ class Tree(Generic[R]):
 
     def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
         """Does this tree for each element, as Socket.map does one call."""
-        return Tree({"map": self.document, **({} if over is None else {"over": list(over)}), **_of_list(concurrency, errors)})
+        return Tree({"map": self.document, **({} if over is None else {"over": list(elements_of(over))}), **_of_list(concurrency, errors)})
 
     def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[R]:
         """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end."""

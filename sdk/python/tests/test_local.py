@@ -233,5 +233,31 @@ class Calls(unittest.TestCase):
         self.assertTrue(all(isinstance(e, FlowError) for e in found), found)
 
 
+class Mistakes(unittest.TestCase):
+    def test_no_retry_takes_one_type_without_a_list(self) -> None:
+        for given in ("ValueError", ValueError, [ValueError]):
+            self.assertEqual(Socket("a.b").options(no_retry=given).step().document["no_retry"], ["ValueError"])
+
+    def test_text_in_place_of_a_list_warns_at_the_callers_line(self) -> None:
+        one = Socket("emit_one")
+        for each in (lambda: one.map("ab").run(), lambda: one.step().map("ab").run(), lambda: list(one.stream("ab"))):
+            with testing.local(FUNCTIONS), self.assertWarnsRegex(UserWarning, "each character") as warned:
+                self.assertEqual(each(), ["a", "b"])
+            self.assertEqual(warned.filename, __file__)
+
+    def test_function_or_method_as_a_part_says_what_to_write(self) -> None:
+        self.assertRaisesRegex(Refused, r"Socket\(add_two\)", pipeline, [sample.add_two])
+        self.assertRaisesRegex(Refused, "lacks its parentheses", pipeline, [Socket("a.b").step])
+
+    def test_number_is_no_path(self) -> None:
+        result = Result("1", network=mock.MagicMock())
+        for method in (result.rerun, result.tree, result.logs):
+            for path in (0, 0.10):
+                self.assertRaisesRegex(Refused, "in quotes", method, path)
+
+    def test_get_takes_a_time_as_text(self) -> None:
+        self.assertRaisesRegex(TimeoutError, "after 0.001 s", Result().get, "1ms")
+
+
 if __name__ == "__main__":
     unittest.main()

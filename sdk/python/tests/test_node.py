@@ -131,7 +131,7 @@ class Node(unittest.TestCase):
         async def both(sent):
             return [value async for value in sent], sorted([pair async for pair in sent.as_completed()])
 
-        self.assertEqual(asyncio.run(both(sample("emit_one").map("ab").submit())), (["a", "b"], [(0, "a"), (1, "b")]))
+        self.assertEqual(asyncio.run(both(sample("emit_one").map(["a", "b"]).submit())), (["a", "b"], [(0, "a"), (1, "b")]))
 
     def test_a_coroutine_hears_that_there_is_no_such_call(self):
         async def wait(id):
