@@ -13,11 +13,15 @@ const { network, visitor } = stage(async (network) => {
 });
 after(() => Promise.all([beta.remove(), gamma.remove()]));
 
-test("may I lose a node now: not after one was killed; and without a majority nothing offers to write", async () => {
+test("may I lose a node now: not after one was killed, which can be forgotten; and without a majority nothing offers to write", async () => {
   const page = await visitor.visit(`${network.url}/ui/nodes`);
   await page.getByText("3 nodes, 1 may be lost").waitFor({ timeout: within(5) });
   await gamma.stop("SIGKILL");
   await page.getByText("2 nodes, none may be lost").waitFor({ timeout: within(5) });
+  await page.getByRole("button", { name: "Forget…" }).click();
+  await page.getByRole("button", { name: "Forget it" }).click();
+  await page.getByRole("heading", { name: "gamma", exact: true }).waitFor({ state: "detached" });
+  assert.deepEqual((await network.ask("Objects/GetNetwork", {})).nodes?.map(({ name }) => name).sort(), ["alpha", "beta"]);
   await beta.stop("SIGKILL");
   await page.locator(".trouble", { hasText: /The object model.*beta/ }).waitFor();
   assert.match((await page.getByRole("button", { name: "Take out of service…", disabled: true }).first().getAttribute("title")) ?? "", /^Not now: /);

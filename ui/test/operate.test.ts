@@ -135,3 +135,31 @@ test("a routing key says where it would go, and the picture has its queue and th
   await page.getByText("3 sockets, 2 plugs").waitFor();
   await visitor.done(page);
 });
+
+test("the canvas pauses and restarts a processor, and each click on its slots counts", async () => {
+  const shop = async () => (await network.ask("Objects/Get", { kind: "KIND_PROCESSOR", name: "shop" })).object ?? {};
+  const page = await visitor.visit(`${network.url}/ui/flow?at=shop.say`);
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  await button("Pause").click();
+  await until("it is paused", async () => (await shop()).status === "paused");
+  await button("Go on").click();
+  await until("it runs", async () => (await shop()).status === "running");
+  const before = Number((await shop()).processor?.restarted ?? 0);
+  await button("Restart").click();
+  await until("it was restarted", async () => Number((await shop()).processor?.restarted) > before);
+  await page.locator("aside").getByRole("link", { name: "shop", exact: true }).click();
+  await button("One slot more").dblclick();
+  await page.locator("dd", { hasText: /^\d of 3/ }).waitFor();
+  await button("One slot fewer").click({ clickCount: 3 });
+  await page.getByRole("button", { name: "One slot fewer", disabled: true }).waitFor();
+  assert.equal((await shop()).processor?.concurrency, 1);
+  await visitor.done(page);
+});
+
+test("a group of failures shows when they happened", async () => {
+  for (const _ of [1, 2]) await network.run("shop.bill", "[1, 2]");
+  const page = await visitor.visit(`${network.url}/ui/dead?socket=shop.bill`);
+  await page.locator(".spark > :first-child .failed").waitFor();
+  assert.equal(await page.locator(".spark .failed").count(), 2);
+  await visitor.done(page);
+});

@@ -13,6 +13,7 @@ import { FunctionText } from "./function";
 import { runAt, Versions } from "./versions";
 import { Secrets } from "../pages/secrets";
 import { BuildLog } from "../look/traceback";
+import { addSlots } from "./slots";
 
 /** Code shows the processors: which commit runs, and whether a newer one has taken over on each node. */
 export function Code() {
@@ -69,8 +70,7 @@ function Whole({ data }: { data: ObjectResponse }) {
   // Why it runs nowhere stands beside its slots; a build that failed has lines of its own.
   const unplaced = deployments.length === 0 && object.status === "starting" ? object.message : "";
   const control = (action: string) => act(ask("Objects/Control", { processor: object.name ?? "", action }));
-  const slots = (more: number) =>
-    act(ask("Objects/Update", { kind: "KIND_PROCESSOR", name: object.name, object: { kind: "KIND_PROCESSOR", processor: { concurrency: (p.concurrency ?? 0) + more } }, fields: ["processor.concurrency"] }));
+  const slots = (more: number) => act(addSlots(object.name ?? "", more));
   const runs = p.serving?.commit ?? p.resolvedCommit ?? "";
   const held = object.status === "paused" || object.status === "stopped";
   return (

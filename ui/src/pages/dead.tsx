@@ -11,6 +11,7 @@ import { choose, href, Link, usePlace } from "../place";
 import { EditDialog } from "./dead-edit";
 import { Patch } from "./dead-patch";
 import { Redrive } from "./dead-redrive";
+import { Spark } from "./dead-spark";
 import { count } from "../look/count";
 
 const dayMillis = 86_400_000;
@@ -130,6 +131,7 @@ function Groups({ groups, since, more, act }: { groups: DeadGroup[]; since: stri
               )}
               <Time at={group.last} />
             </span>
+            <Spark group={group} />
           </button>
           {at === group.key && <Letters group={group} since={since} alone={groups.length === 1} act={act} />}
         </div>

@@ -1,0 +1,14 @@
+import { ask } from "../api/ask";
+
+let previous: Promise<unknown> = Promise.resolve();
+
+/** addSlots waits for the click before it and reads the number again, because the page's number lags behind quick clicks. One slot always stays. */
+export function addSlots(name: string, more: number): Promise<unknown> {
+  const kind = "KIND_PROCESSOR";
+  const add = async () => {
+    const { object } = await ask("Objects/Get", { kind, name });
+    const concurrency = (object?.processor?.concurrency ?? 0) + more;
+    if (concurrency >= 1) await ask("Objects/Update", { kind, name, object: { kind, processor: { concurrency } }, fields: ["processor.concurrency"] });
+  };
+  return (previous = previous.then(add, add));
+}

@@ -1,0 +1,32 @@
+import { useEffect, useRef, useState } from "react";
+import type { DeadGroup } from "../api/messages";
+import { useOnce } from "../live/once";
+import { spread } from "./dead-spread";
+
+/** The largest page that ListDead gives. */
+const rows = 256;
+
+/** Spark shows when the calls of a group failed. It asks only while it is on the screen: there can be a hundred groups. */
+export function Spark({ group }: { group: DeadGroup }) {
+  const element = useRef<HTMLSpanElement>(null);
+  const [visible, setVisible] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver((changes) => setVisible(!!changes.at(-1)?.isIntersecting));
+    if (element.current) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  const { socket, type, first, last, count } = group;
+  const { data } = useOnce("Tasks/ListDead", visible ? { socket, type, since: first, rows } : undefined, { pause: 150, anew: `${count} ${last}` });
+  const bars = data ? spread(group, data, 16) : [];
+  const most = Math.max(1, ...bars.map((n) => n ?? 0));
+  const label = `When they failed, from the first to the last${data?.nextPageToken ? `; hatched: not counted, older than the latest ${rows}` : ""}`;
+  return (
+    <span ref={element} className="bars spark" title={label} aria-hidden="true">
+      {bars.map((n, i) => (
+        <i key={i} className={n === undefined ? "unknown" : ""}>
+          {!!n && <i className="failed" style={{ height: `${(100 * n) / most}%` }} />}
+        </i>
+      ))}
+    </span>
+  );
+}
