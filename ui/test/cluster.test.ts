@@ -18,13 +18,14 @@ test("may I lose a node now: not after one was killed, which can be forgotten; a
   await page.getByText("3 nodes, 1 may be lost").waitFor({ timeout: within(5) });
   await gamma.stop("SIGKILL");
   await page.getByText("2 nodes, none may be lost").waitFor({ timeout: within(5) });
-  await page.getByRole("button", { name: "Forget…" }).click();
-  await page.getByRole("button", { name: "Forget it" }).click();
-  await page.getByRole("heading", { name: "gamma", exact: true }).waitFor({ state: "detached" });
-  assert.deepEqual((await network.ask("Objects/GetNetwork", {})).nodes?.map(({ name }) => name).sort(), ["alpha", "beta"]);
   await beta.stop("SIGKILL");
   await page.locator(".trouble", { hasText: /The object model.*beta/ }).waitFor();
   assert.match((await page.getByRole("button", { name: "Take out of service…", disabled: true }).first().getAttribute("title")) ?? "", /^Not now: /);
+  await beta.start("--name", "beta");
+  await page.locator("article", { hasText: "gamma" }).getByRole("button", { name: "Forget…" }).click();
+  await page.getByRole("button", { name: "Forget it" }).click();
+  await page.getByRole("heading", { name: "gamma", exact: true }).waitFor({ state: "detached" });
+  assert.deepEqual((await network.ask("Objects/GetNetwork", {})).nodes?.map(({ name }) => name).sort(), ["alpha", "beta"]);
   await visitor.done(page);
-  await network.stop("SIGKILL"); // it would try to hand over to the others
+  await Promise.all([network.stop("SIGKILL"), beta.stop("SIGKILL")]); // each would try to hand over to the other
 });
