@@ -42,6 +42,30 @@ var loads = []load{
 
 var sockets = []struct{ name, socket string }{{"echo", socketEcho}, {"python", socketPython}, {"node.js", socketNodeJS}}
 
+// closedLoopCase is one line of the table: a load on a socket.
+type closedLoopCase struct {
+	name, socket string
+	load         load
+	inFlight     int
+}
+
+// closedLoops yields those that were asked for.
+func (o options) closedLoops(yield func(closedLoopCase) bool) {
+	for _, s := range sockets {
+		for _, l := range loads {
+			name := s.name + ", " + l.name
+			if !o.wants(name) || s.socket == socketNodeJS && !hasNodeJS() {
+				continue
+			}
+			for _, inFlight := range l.inFlights {
+				if (o.inFlight == 0 || inFlight == o.inFlight) && !yield(closedLoopCase{name, s.socket, l, inFlight}) {
+					return
+				}
+			}
+		}
+	}
+}
+
 func anyLoad(o options) bool {
 	for _, s := range sockets {
 		for _, l := range loads {
@@ -74,32 +98,21 @@ func onNetwork(ctx context.Context, o options, dir string, n int, r *Report) err
 			return err
 		}
 	}
-	for _, s := range sockets {
-		for _, l := range loads {
-			name := s.name + ", " + l.name
-			if !o.wants(name) || s.socket == socketNodeJS && !hasNodeJS() {
-				continue
-			}
-			for _, inFlight := range l.inFlights {
-				if o.inFlight != 0 && inFlight != o.inFlight {
-					continue
-				}
-				if _, err := l.run(ctx, w, s.socket, inFlight, o.each/5); err != nil { // warm up
-					return fmt.Errorf("%s: %w", name, err)
-				}
-				before, workers, own := w.cpuTime(), w.workersCPU(), ownCPU()
-				profiled := w.profiles.take(ctx, name, o.each)
-				f, err := l.run(ctx, w, s.socket, inFlight, o.each)
-				if err := errors.Join(err, profiled()); err != nil {
-					return fmt.Errorf("%s: %w", name, err)
-				}
-				f.What = name
-				f.CPU = float64((w.cpuTime() - before).Microseconds()) / float64(max(f.Done, 1))
-				f.Workers = float64((w.workersCPU() - workers).Microseconds()) / float64(max(f.Done, 1))
-				f.Own += float64((ownCPU() - own).Microseconds()) / float64(max(f.Done, 1))
-				r.add(n, f)
-			}
+	for c := range o.closedLoops {
+		if _, err := c.load.run(ctx, w, c.socket, c.inFlight, o.each/5); err != nil { // warm up
+			return fmt.Errorf("%s: %w", c.name, err)
 		}
+		before, workers, own := w.cpuTime(), w.workersCPU(), ownCPU()
+		profiled := w.profiles.take(ctx, c.name, o.each)
+		f, err := c.load.run(ctx, w, c.socket, c.inFlight, o.each)
+		if err := errors.Join(err, profiled()); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		f.What = c.name
+		f.CPU = float64((w.cpuTime() - before).Microseconds()) / float64(max(f.Done, 1))
+		f.Workers = float64((w.workersCPU() - workers).Microseconds()) / float64(max(f.Done, 1))
+		f.Own += float64((ownCPU() - own).Microseconds()) / float64(max(f.Done, 1))
+		r.add(n, f)
 	}
 	for _, s := range sockets[:2] { // how load comes has nothing to do with the language
 		if err := openLoops(ctx, o, w, s.socket, s.name, r); err != nil {

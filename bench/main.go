@@ -45,13 +45,15 @@ type options struct {
 	profiles string         // directory, for the nodes' CPU profiles
 	flags    []string       // for each node
 	bin      string
+	pairs    int // turns of each load beside the baseline; 0: there is none
+	base     baseline
 }
 
 const quickEach, quickBuffered, quickOverload = time.Second, 100_000, 5 * time.Second
 
 func parse(args []string) (options, error) {
 	var o options
-	var nodes, rates, only, flags, sockets, backlogs, parts string
+	var nodes, rates, only, flags, baseFlags, sockets, backlogs, parts string
 	var quick bool
 	f := flag.NewFlagSet("bench", flag.ContinueOnError)
 	f.StringVar(&nodes, "nodes", "1,3", "sizes of the networks to measure")
@@ -69,6 +71,10 @@ func parse(args []string) (options, error) {
 	f.StringVar(&o.profiles, "profiles", "", "`directory` for a CPU profile of each node under each load")
 	f.StringVar(&flags, "flags", "", "flags for each node, e.g. '--log-store bolt'")
 	f.StringVar(&o.bin, "bin", "bin", "directory with node and flowcli")
+	f.IntVar(&o.pairs, "pairs", 0, "compare closed loops with a second network, the baseline, in so many `pairs` of turns as long as -for")
+	f.StringVar(&o.base.bin, "base-bin", "bin", "-bin of the baseline")
+	f.StringVar(&baseFlags, "base-flags", "", "-flags of the baseline")
+	f.BoolVar(&o.base.python, "base-python", false, "the baseline runs the Python function, to compare another language with it")
 	f.BoolVar(&quick, "quick", false, fmt.Sprintf("a first look: %s a load, %d calls buffered", quickEach, quickBuffered))
 	if err := f.Parse(args); err != nil {
 		return o, err
@@ -85,7 +91,13 @@ func parse(args []string) (options, error) {
 			return o, err
 		}
 	}
-	o.flags = strings.Fields(flags)
+	if o.pairs != 0 && o.pairs < fewestPairs {
+		return o, fmt.Errorf("-pairs %d: it takes %d to tell anything", o.pairs, fewestPairs)
+	}
+	if o.base.bin, err = filepath.Abs(o.base.bin); err != nil {
+		return o, err
+	}
+	o.flags, o.base.flags = strings.Fields(flags), strings.Fields(baseFlags)
 	if o.only, err = regexp.Compile(only); err != nil {
 		return o, fmt.Errorf("-only %s: %w", only, err)
 	}
@@ -161,6 +173,9 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 	}()
 	if err := refuseMemory(dir); err != nil {
 		return err
+	}
+	if o.pairs > 0 {
+		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
 	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, neighbours, waiting, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {

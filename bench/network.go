@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -102,7 +103,7 @@ func startPrepared(ctx context.Context, o options, dir string, n int, prepare fu
 			*to = append(*to, c)
 		}
 	}
-	return w, w.makeSockets(ctx, dir)
+	return w, w.makeSockets(ctx, o, dir)
 }
 
 func repositoryIn(dir string) string { return filepath.Join(dir, "repository") }
@@ -116,7 +117,7 @@ func (w *network) Close() {
 
 // makeSockets makes one processor of Python and one that answers by itself, and
 // waits until they answer.
-func (w *network) makeSockets(ctx context.Context, dir string) error {
+func (w *network) makeSockets(ctx context.Context, o options, dir string) error {
 	repository, err := chaos.MakeRepository(ctx, examples, repositoryIn(dir))
 	if err != nil {
 		return err
@@ -134,7 +135,8 @@ func (w *network) makeSockets(ctx context.Context, dir string) error {
 		{socketPython, function, &messages.Processor{Gitrepo: repository, Module: module, Concurrency: slots}},
 		{socketEcho, "echo", &messages.Processor{BuiltinEcho: true, Concurrency: slots}},
 	}
-	if hasNodeJS() {
+	// Only if it is measured: an earlier release, as a baseline, runs no Node.js.
+	if slices.ContainsFunc(slices.Collect(o.closedLoops), func(c closedLoopCase) bool { return c.socket == socketNodeJS }) {
 		all = append(all, served{socketNodeJS, "label", &messages.Processor{Gitrepo: repository, Module: "orders", Concurrency: slots}})
 	}
 	for _, p := range all {

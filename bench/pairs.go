@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"path/filepath"
+	"slices"
+	"text/tabwriter"
+)
+
+// baseline is what -pairs compares with.
+type baseline struct {
+	bin    string
+	flags  []string
+	python bool // it runs Python, whatever the other side runs
+}
+
+// side is one of the two that are compared.
+type side struct {
+	network *network
+	socket  string
+}
+
+// pairs keeps two networks running and loads them in turn. Turns can be so short that a
+// shared machine has the same speed in both, which whole runs one after the other do not give.
+func pairs(ctx context.Context, o options, dir string, to io.Writer) error {
+	t := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "over the baseline: median of %d pairs (95 %% confidence)\nnodes\tin flight\tper second\tp50\tnode CPU\twhat\n", o.pairs)
+	for _, n := range o.nodes {
+		if err := pairsOn(ctx, o, filepath.Join(dir, fmt.Sprint(n)), n, t); err != nil {
+			return err
+		}
+	}
+	return t.Flush()
+}
+
+func pairsOn(ctx context.Context, o options, dir string, n int, to io.Writer) error {
+	other := o
+	other.bin, other.flags = o.base.bin, o.base.flags
+	base, err := startNetwork(ctx, other, filepath.Join(dir, "base"), n)
+	if err != nil {
+		return fmt.Errorf("start the baseline: %w", err)
+	}
+	defer base.Close()
+	ours, err := startNetwork(ctx, o, filepath.Join(dir, "ours"), n)
+	if err != nil {
+		return err
+	}
+	defer ours.Close()
+	for c := range o.closedLoops {
+		sides := [2]side{{base, c.socket}, {ours, c.socket}}
+		if o.base.python {
+			sides[0].socket = socketPython
+		}
+		progress("%s, %d in flight", c.name, c.inFlight)
+		ratios, err := inTurn(ctx, o, c, sides)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		fmt.Fprintf(to, "%d\t%d\t%s\t%s\n", n, c.inFlight, ratios, c.name)
+	}
+	return nil
+}
+
+// inTurn gives the columns of one load. The sides take turns at going first; the first fifth warms up.
+func inTurn(ctx context.Context, o options, c closedLoopCase, sides [2]side) (string, error) {
+	var rate, latency, cpu []float64
+	for pair := -o.pairs / 5; pair < o.pairs; pair++ {
+		var both [2]Figure
+		for _, i := range []int{pair & 1, 1 - pair&1} {
+			w := sides[i].network
+			before := w.cpuTime()
+			f, err := c.load.run(ctx, w, sides[i].socket, c.inFlight, o.each)
+			if err != nil {
+				return "", err
+			}
+			if f.Failed > 0 || f.Done == 0 {
+				return "", fmt.Errorf("%d calls finished and %d failed: %s", f.Done, f.Failed, f.Error)
+			}
+			f.CPU = float64((w.cpuTime() - before).Microseconds()) / float64(f.Done)
+			both[i] = f
+		}
+		if pair >= 0 {
+			rate = append(rate, both[1].PerSec/both[0].PerSec)
+			latency = append(latency, both[1].P50/both[0].P50)
+			cpu = append(cpu, both[1].CPU/both[0].CPU)
+		}
+	}
+	return medianText(rate) + "\t" + medianText(latency) + "\t" + medianText(cpu), nil
+}
+
+// fewestPairs is how many it takes for the least and the greatest to hold the median with 95 percent.
+const fewestPairs = 6
+
+// medianText gives the median with its confidence interval. That is taken from ranks, by the
+// normal approximation of the sign test, since disturbed turns make long tails.
+func medianText(ratios []float64) string {
+	sorted, n := slices.Sorted(slices.Values(ratios)), len(ratios)
+	low := max(int((float64(n)+1-1.96*math.Sqrt(float64(n)))/2)-1, 0)
+	return fmt.Sprintf("%.3f (%.3f to %.3f)", (sorted[(n-1)/2]+sorted[n/2])/2, sorted[low], sorted[n-1-low])
+}
