@@ -42,6 +42,9 @@ func TestPurePackagesArePure(t *testing.T) {
 	for _, p := range list(t, args...) {
 		exports[p.ImportPath] = p.Export
 		top, _, _ := strings.Cut(p.short(), "/")
+		if p.short() == "flow/flowtest" { // only tests import it
+			continue
+		}
 		if !p.Standard && strings.HasPrefix(p.ImportPath, modulePath+"/") && (top == "outbox" || slices.Contains(pure, top)) {
 			checked = append(checked, p)
 		}
