@@ -9,7 +9,7 @@ import (
 func TestADocumentGivesNoMoreThanItsSenderHas(t *testing.T) {
 	s := access(t, []string{"READ", "READ_USER", "READ_ROLE", "ADD_USER", "UPDATE_USER", "ADD_ROLE"})
 	for _, text := range []string{"users: [{name: new, roles: [admin]}]", "users: [{name: none, privileges: [ALL]}]",
-		"users: [{name: taken, roles: [admin]}]", "roles: [{name: r, privileges: [ALL]}]"} {
+		"users: [{name: taken, roles: [admin], revoked: []}]", "roles: [{name: r, privileges: [ALL]}]"} {
 		if status, body := s.post("Compose/Apply", `{"text": "`+text+`"}`, tokenOf("right")); status != http.StatusForbidden {
 			t.Errorf("%s: %d %s", text, status, body)
 		}

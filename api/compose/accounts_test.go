@@ -41,3 +41,21 @@ users:
 	_, err := Read("roles: [{name: r, privileges: [FLY]}]")
 	wantError(t, err, messages.Invalid, "line 1", "FLY")
 }
+
+func TestWhatConfinesIsExportedAndStays(t *testing.T) {
+	for line, bare := range map[string]string{
+		"privileges: [RUN_TASK a.*]": "processors: [{name: mix, gitrepo: 'https://git.example.org/shop', module: shop.mix}]",
+		"revoked: [RUN_TASK a.*]":    "users: [{name: ann}]",
+	} {
+		m := newMemory(t)
+		m.compose(&messages.ComposeRequest{Text: bare})
+		before := m.export("")
+		done := m.compose(&messages.ComposeRequest{Text: strings.Replace(bare, "}", ", "+line+"}", 1)})
+		if m.compose(&messages.ComposeRequest{Text: bare}); !strings.Contains(m.export(""), line) {
+			t.Errorf("%s is not in\n%s", line, m.export(""))
+		}
+		if m.compose(&messages.ComposeRequest{Text: done.Inverse}); m.export("") != before {
+			t.Errorf("undone by\n%s\nit is\n%s", done.Inverse, m.export(""))
+		}
+	}
+}

@@ -126,7 +126,8 @@ func (o *Object) words(m mapping, always func(word) bool) {
 		value := o.get(w)
 		_, mentioned := o.Values[w.name]
 		told := always(w) || w.stays && mentioned && o.stored == nil // else what is there would stay
-		if value == "" || value == o.usual(w) && !told {
+		emptied := told && w.stays && w.form == asList
+		if value == "" && !emptied || value == o.usual(w) && !told {
 			continue
 		}
 		m.put(w.name, w.node(value))
@@ -142,6 +143,9 @@ func (w word) node(value string) *yaml.Node {
 		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: value}
 	case asList:
 		list := &yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Style: yaml.FlowStyle}
+		if value == "" {
+			return list
+		}
 		for part := range strings.SplitSeq(value, ", ") {
 			list.Content = append(list.Content, text(part))
 		}
