@@ -104,3 +104,14 @@ func (u *User) instead(right Right) string {
 	}
 	return ", and has it on " + strings.Join(on, ", ")
 }
+
+// EventPrefix begins the patterns that name events of workflows.
+const EventPrefix = "event:"
+
+// Answers says whether a user may answer an event in anybody's workflow, and why. Only a grant that names events
+// counts: the right to run everything is no right to approve.
+func (u *User) Answers(event string) (ok bool, why string) {
+	approver := *u
+	approver.Grants = slices.DeleteFunc(slices.Clone(u.Grants), func(g Grant) bool { return !strings.HasPrefix(g.On, EventPrefix) })
+	return approver.Has(RunTask, EventPrefix+event)
+}

@@ -58,7 +58,7 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 		return nil
 	}
 	if need.Event != "" {
-		if ok, _ := who.Has(access.RunTask, "event:"+need.Event); ok {
+		if ok, _ := who.Answers(need.Event); ok {
 			return nil
 		}
 	}

@@ -129,7 +129,11 @@ func (s service) Can(ctx context.Context, request *connect.Request[messages.CanR
 		}
 	}
 	answer := &messages.CanResponse{}
-	if answer.Allowed, answer.Why = who.may(grant.Right, on, true); !answer.Allowed && who.Lost(grant.Right, on.names...) == nil && !who.Narrowed(grant.Right, on.names...) {
+	answer.Allowed, answer.Why = who.may(grant.Right, on, true)
+	if event, ok := strings.CutPrefix(m.On, access.EventPrefix); ok && grant.Right == access.RunTask && !who.mayAll() {
+		answer.Allowed, answer.Why = who.Answers(event)
+	}
+	if !answer.Allowed && who.Lost(grant.Right, on.names...) == nil && !who.Narrowed(grant.Right, on.names...) {
 		answer.Hint = who.giveHint(grant.Right, strings.Fields(m.On))
 	}
 	return connect.NewResponse(answer), nil
