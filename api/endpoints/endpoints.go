@@ -145,7 +145,7 @@ func (s *Service) all(ctx context.Context) (map[string]*endpoint, error) {
 	found := map[string]*endpoint{}
 	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		for o := range each(view, messages.Kind_KIND_PROCESSOR, model.Filter{}) {
-			if path := Path(o); path != "" && found[path] == nil {
+			if path := Path(o); path != "" && !nodesOwn(path) && (found[path] == nil || o.Created < found[path].processor.Created) {
 				found[path] = read(view, path, o)
 			}
 		}

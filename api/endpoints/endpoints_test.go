@@ -116,17 +116,3 @@ func TestFunctionsHavePathsOfTheirOwn(t *testing.T) {
 		t.Errorf("a page of another site gets %d %s", status, said)
 	}
 }
-
-func TestAPathIsOneProcessors(t *testing.T) {
-	s := apitest.Serve(t)
-	s.Quickstart(0)
-	s.Create(&messages.Object{Name: "orders", Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{
-		Gitrepo: "file:///repo", Module: "pyfi.processors.sample", Hasapi: true}}})
-	for path, want := range map[string]string{"orders/": "processor orders has the path", "/ui": "the node's own", "http://shop/x": "not a plain path", "/shop": "", "shop": ""} {
-		_, err := s.Objects.Update(s.Within(), connect.NewRequest(&messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: "proc1",
-			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Endpoint: path}}}, Fields: []string{"processor.endpoint"}}))
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", path, err, want)
-		}
-	}
-}

@@ -29,7 +29,7 @@ func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
 			continue
 		case at != path.Clean(at) || strings.ContainsAny(at, "?#"):
 			return refusal(messages.Invalid, o.GetProcessor().GetEndpoint()+" is not a plain path")
-		case strings.HasPrefix(at+"/", "/ui/") || strings.HasPrefix(at, "/flow.v1."):
+		case nodesOwn(at):
 			return refusal(messages.Invalid, "the path "+at+" is the node's own")
 		case taken[at] != "":
 			return refusal(messages.Conflict, "processor "+taken[at]+" has the path "+at+" already")
@@ -37,4 +37,8 @@ func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
 		taken[at] = o.Name
 	}
 	return nil
+}
+
+func nodesOwn(at string) bool {
+	return strings.HasPrefix(at+"/", "/ui/") || strings.HasPrefix(at, "/flow.v1.")
 }

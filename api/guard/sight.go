@@ -189,3 +189,6 @@ func withoutNames(err error) error {
 	fewer.Hint = ""
 	return &fewer
 }
+
+// MayAll says whether whoever asks may do everything: an admin, or anybody on an open network.
+func (g *Guard) MayAll(ctx context.Context) bool { return g.restricted(ctx) == nil }
