@@ -19,15 +19,15 @@ var agentFlags = map[string]string{"-n": "--name", "--name": "--name", "-cp": "-
 
 // newAgent starts a node where pyfi starts an agent.
 func newAgent(c *cli) *cobra.Command {
-	cmd := byNodes(c, "agent", "Start a node on this machine, unless one runs", "each node brings its own; start a node with the program `flow-node`")
+	cmd := nothingToDo(c, "agent", "Start a node on this machine, unless one runs", "each node brings its own; start a node with the program `flow-node`")
 	cmd.Example = "flowcli agent start -n agent1 -cp 4"
 	otherwise := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if slices.Contains(args, "--help") {
 			return cmd.Help()
 		}
-		// With the address of a network, a new node would found a second one beside it.
-		if len(args) == 0 || args[0] != "start" || c.api+c.getenv("FLOW_API") != "" {
+		// With the address of a network, a new node would found a second one beside it. A script expects to go on.
+		if len(args) == 0 || args[0] != "start" || c.api+c.getenv("FLOW_API") != "" || !isTerminal(c.out) {
 			return otherwise(cmd, args)
 		}
 		live, err := c.live()

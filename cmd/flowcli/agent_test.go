@@ -10,6 +10,8 @@ import (
 func TestAgentStartStartsANodeUnlessOneRuns(t *testing.T) {
 	s := newShell(t, &fake{})
 	s.env = nil
+	complains(t, s.run("agent", "start"), 0, "flow-node")
+	s.screen = true
 	r := s.run(strings.Fields("agent start -n one --clean -b redis://x --cpus=4")...)
 	if r.code != 0 || r.out != "node [--name one --cpus 4]\n" || !strings.Contains(r.err, "--clean, -b") {
 		t.Errorf("%+v", r)

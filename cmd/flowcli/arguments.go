@@ -31,6 +31,16 @@ func atMostOne(cmd *cobra.Command, args []string) error {
 		WithHint("see %s --help", cmd.CommandPath())
 }
 
+// wordsBetween bounds how many words stand without a flag.
+func wordsBetween(least, most int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) < least {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "an argument is missing").WithHint("%s", usageLine(cmd))
+		}
+		return noArguments(cmd, args[min(most, len(args)):])
+	}
+}
+
 // incomplete is the error for a verb that lacks the word behind it.
 func incomplete(cmd *cobra.Command) error {
 	var words []string

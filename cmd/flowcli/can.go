@@ -17,7 +17,7 @@ func newCan(c *cli) *cobra.Command {
 		Short:   "Say whether you may do something, and why",
 		Long:    "Say whether you, or with -u somebody else, have a right on a name, or on everything. The exit code is 0 if so, and 7 if not.",
 		Example: "flowcli can-i RUN_TASK billing.pay\nflowcli can-i ADD_PROCESSOR -u joe",
-		Args:    cobra.RangeArgs(1, 2),
+		Args:    wordsBetween(1, 2),
 	}
 	cmd.Flags().String("user", "", "somebody else")
 	argv.Short(cmd.Flags(), "user", "u")

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -19,14 +19,14 @@ var dropped = []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, 
 // newDrop deletes all that people made, for whoever names the network.
 func newDrop(c *cli, name string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, with their calls", Args: atMostOne,
+		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, and cancel their calls", Args: atMostOne,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	yes := cmd.Flags().Bool("yes", false, "do it, to the network whose name follows")
 	argv.Short(cmd.Flags(), "yes", "y")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*yes || len(args) == 0 {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would delete all objects but nodes, users and roles, with their calls").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "refused: it would delete all objects but nodes, users and roles, and cancel their calls").
 				WithHint("make a backup, then add --yes NETWORK, with the name that flowcli network shows; to remove one thing, flowcli delete")
 		}
 		net, err := c.connect()
@@ -46,6 +46,9 @@ func newDrop(c *cli, name string) *cobra.Command {
 }
 
 func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
+	if err := mayDrop(ctx, net, "DB_DROP", ""); err != nil {
+		return err
+	}
 	names := map[string][]string{}
 	for _, kind := range append([]messages.Kind{messages.Kind_KIND_SECRET}, dropped...) {
 		section := thingOf(kind).plural
@@ -58,19 +61,14 @@ func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
 			}
 		}
 	}
-	secrets := names["secrets"]
+	secrets, err := c.secretsToDrop(ctx, net, names["secrets"])
+	if err != nil {
+		return err
+	}
 	delete(names, "secrets")
 	text, err := json.Marshal(map[string]any{"remove": names})
 	if err != nil {
 		return err
-	}
-	for _, name := range names["sockets"] {
-		// Ended calls outlive their socket for as long as it kept them. One that is being deleted takes no change.
-		_, err := net.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_SOCKET, Name: name, Fields: []string{"socket.keep_age", "socket.dead_age"},
-			Object: &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{KeepAge: 1, DeadAge: 1}}}})
-		if err != nil && !errors.Is(err, messages.Conflict) {
-			return err
-		}
 	}
 	done, err := net.Apply(ctx, &messages.ComposeRequest{Text: string(text), Force: true})
 	if err != nil {
@@ -81,6 +79,37 @@ func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
 			return err
 		}
 	}
-	c.notef("deleted %s", counted(int64(len(done.Changes)+len(secrets)), "object"))
+	c.notef("deleted %s; calls that have ended go when their retention is over", counted(int64(len(done.Changes)+len(secrets)), "object"))
 	return nil
+}
+
+// secretsToDrop leaves out those that listed repositories use. It asks for the right to each of the others, so that
+// a refusal comes before anything is deleted.
+func (c *cli) secretsToDrop(ctx context.Context, net *client.Client, all []string) (names []string, err error) {
+	if len(all) == 0 {
+		return nil, nil
+	}
+	network, err := c.theNetwork(ctx, c.connect)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range all {
+		if slices.ContainsFunc(network.GetNetwork().GetRepositories(), func(r *messages.Repository) bool { return r.Secret == name }) {
+			c.notef("secret %s stays: a repository uses it (flowcli ls repositories)", name)
+			continue
+		}
+		if err := mayDrop(ctx, net, "DELETE_SECRET", name); err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+func mayDrop(ctx context.Context, net *client.Client, right, on string) error {
+	answer, err := net.Can(ctx, &messages.CanRequest{Right: right, On: on})
+	if err != nil || answer.Allowed {
+		return err
+	}
+	return messages.Errorf(messages.Denied, "drop", "all objects", "%s", answer.Why).WithHint("%s", answer.Hint)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"math"
 
 	"github.com/spf13/cobra"
@@ -84,6 +85,9 @@ func (c *cli) remove(ctx context.Context, kind messages.Kind, name string, force
 		}
 	}
 	gone, err := net.Delete(ctx, kind, name, force)
+	if kind == messages.Kind_KIND_PROCESSOR && errors.Is(err, messages.Conflict) {
+		gone, err = deleteWithEndpoint(ctx, net, name, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,18 +1,23 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"strings"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
 )
 
 // openEndpoint gives sockets to a processor that has a path over HTTP and none yet, since calls need one. The
 // processor stands either way, so a failure is only told.
 func (c *cli) openEndpoint(ctx context.Context, processor *messages.Object) {
-	if p := processor.GetProcessor(); !p.GetHasapi() && p.GetEndpoint() == "" {
+	if endpointPath(processor) == "" {
 		return
 	}
+	c.warnOfSharedPath(ctx, processor)
 	if err := c.addEndpointSockets(ctx, processor); err != nil {
 		c.notef("only functions with a socket are served over HTTP, and not all got one: %v", err)
 	}
@@ -51,4 +56,59 @@ func (c *cli) addEndpointSockets(ctx context.Context, processor *messages.Object
 		c.notef("socket %s: added", socket.Name)
 	}
 	return nil
+}
+
+// endpointPath is where a processor asks to be served, without the first slash; empty: nowhere.
+func endpointPath(o *messages.Object) string {
+	path := strings.Trim(o.GetProcessor().GetEndpoint(), "/")
+	if o.GetProcessor().GetHasapi() {
+		return cmp.Or(path, o.Name)
+	}
+	return path
+}
+
+func (c *cli) warnOfSharedPath(ctx context.Context, processor *messages.Object) {
+	net, err := c.connect()
+	if err != nil {
+		return
+	}
+	for other, err := range net.All(ctx, messages.Kind_KIND_PROCESSOR, "") {
+		if err != nil {
+			return
+		}
+		if path := endpointPath(other); other.Name != processor.Name && path == endpointPath(processor) {
+			c.notef("processor %s has the path /%s too, and only the oldest is served there: choose another with --endpoint", other.Name, path)
+			return
+		}
+	}
+}
+
+// deleteWithEndpoint deletes a processor whose only sockets are those of openEndpoint, in one step and without force.
+// Their queue goes by itself. For any other processor the refusal stands.
+func deleteWithEndpoint(ctx context.Context, net *client.Client, name string, refusal error) (*messages.ObjectResponse, error) {
+	found, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
+	if err != nil {
+		return nil, refusal
+	}
+	name = found.Object.Name // it may have been an id
+	var sockets []string
+	for o, err := range net.All(ctx, messages.Kind_KIND_SOCKET, "processor="+name) {
+		if err != nil || o.Name != name+".http."+o.GetSocket().GetFunction() {
+			return nil, refusal
+		}
+		sockets = append(sockets, o.Name)
+	}
+	if len(sockets) == 0 {
+		return nil, refusal
+	}
+	text, err := json.Marshal(map[string]any{"remove": map[string][]string{"processors": {name}, "sockets": sockets}})
+	if err != nil {
+		return nil, err
+	}
+	_, err = net.Apply(ctx, &messages.ComposeRequest{Text: string(text)})
+	if errors.Is(err, messages.Conflict) || errors.Is(err, messages.Invalid) {
+		return nil, refusal // which speaks of no document
+	}
+	found.Object.Status = "deleting"
+	return &messages.ObjectResponse{Object: found.Object}, err
 }

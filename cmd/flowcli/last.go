@@ -116,3 +116,19 @@ func newestCall(ctx context.Context, net *client.Client, request *messages.ListC
 	}
 	return nil, nil
 }
+
+// runMeant gives the tracking of a run that is named by one of its calls, or by "last". It is for commands that only
+// read: one that changes calls must not reach further than it was told.
+func (c *cli) runMeant(ctx context.Context, net *client.Client, given string) (tracking string, err error) {
+	if given == theLast {
+		if given, err = c.lastCall(ctx, net, false); err != nil {
+			return "", err
+		}
+	}
+	if _, wrong := messages.ParseCallID(given); wrong == nil {
+		if call, err := net.GetCall(ctx, given, false); err == nil && call.Tracking != "" {
+			return call.Tracking, nil
+		}
+	}
+	return given, nil // a run outlives its first call
+}

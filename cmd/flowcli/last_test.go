@@ -82,3 +82,16 @@ func TestTheOnlyModuleNeedsNoName(t *testing.T) {
 	commit("other.py")
 	complains(t, s.run("spawn", "-g", "."), 2, "there are several modules", "-m: hello, other")
 }
+
+func TestARunIsNamedByAnyOfItsCallsForReadingOnly(t *testing.T) {
+	f := callsIn("finished", "finished")
+	first, again := f.calls[0], f.calls[1]
+	first.Tracking, again.Tracking, again.Owner = first.Id, first.Id, "joe"
+	s := newShell(t, f)
+	for line, want := range map[string]string{"task logs -t " + again.Id: first.Id, "task logs -t last": first.Id,
+		"ls calls -t " + again.Id: first.Id, "ls calls -t last": first.Id, "task cancel -t " + again.Id: again.Id} {
+		if r := s.run(strings.Fields(line)...); last[*messages.ListCallsRequest](t, f).Tracking != want {
+			t.Errorf("%s: %+v", line, r)
+		}
+	}
+}

@@ -94,6 +94,9 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 	if err != nil {
 		return err
 	}
+	if f.tracking, err = c.runMeant(ctx, net, f.tracking); err != nil {
+		return err
+	}
 	if f.whole && (c.output == asRows || c.csv) && (f.id == "" || f.id == show) {
 		return c.allCalls(ctx, net, f)
 	}

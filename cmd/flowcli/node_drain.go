@@ -37,7 +37,7 @@ stopped, and has the network forget it.
 
 Interrupted, the node stays without work until "node undrain".`,
 		Example: "flowcli node drain node2 && ssh node2 systemctl stop flow\nflowcli node drain node2 --for 10m\nflowcli node drain node2 --leave",
-		Args:    cobra.ExactArgs(1),
+		Args:    wordsBetween(1, 1),
 
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_NODE),
 	}
@@ -90,7 +90,7 @@ func newUndrain(c *cli) *cobra.Command {
 		Use:     "undrain NODE",
 		Short:   "Give a node work again",
 		Example: "flowcli node undrain node2",
-		Args:    cobra.ExactArgs(1),
+		Args:    wordsBetween(1, 1),
 
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_NODE),
 		RunE: func(cmd *cobra.Command, args []string) error {

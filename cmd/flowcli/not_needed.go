@@ -92,23 +92,6 @@ func elsewhere(name, short, others string) *cobra.Command {
 	}
 }
 
-// byNodes is nothingToDo for what nodes do, where there is one.
-func byNodes(c *cli, name, short, why string) *cobra.Command {
-	cmd := nothingToDo(c, name, short, why)
-	alone := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		net, err := c.connectToLook()
-		if err == nil {
-			_, err = net.List(cmd.Context(), &messages.ListRequest{Kind: messages.Kind_KIND_NODE, Rows: 1})
-		}
-		if err != nil {
-			return err
-		}
-		return alone(cmd, args)
-	}
-	return cmd
-}
-
 // servedTime bounds how long a node may take to say what it serves.
 const servedTime = 2 * time.Second
 

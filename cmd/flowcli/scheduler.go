@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -24,15 +25,15 @@ var schedulerColumns = standard(
 func newScheduler(c *cli) *cobra.Command {
 	t := thingOf(messages.Kind_KIND_SCHEDULER)
 	cmd := listing(c, t, "Manage schedulers: named parts of the network")
-	cmd.AddCommand(calledAs("add", newAddObject(c, t)), calledAs("update", newUpdateObject(c, t)), calledAs("delete", newDeleteObject(c, t)),
-		byNodes(c, "start", "Not needed", "the nodes spread the work themselves; flowcli ls schedules shows what runs at set times"))
+	cmd.AddCommand(calledAs("add", newAddObject(c, t)), calledAs("update", newUpdateObject(c, t)), calledAs("delete", newDeleteObject(c, t)))
+	otherWords(c, cmd, "the nodes spread the work themselves; flowcli ls schedules shows what runs at set times")
 	return cmd
 }
 
 // newWorker is pyfi's word for `ls workers`.
 func newWorker(c *cli) *cobra.Command {
 	cmd := listing(c, thingOf(messages.Kind_KIND_WORKER), "List workers")
-	cmd.AddCommand(byNodes(c, "start", "Not needed", "nodes start as many workers as a processor's concurrency asks for: flowcli update processor -n NAME -w NUMBER"))
+	otherWords(c, cmd, "nodes start as many workers as a processor's concurrency asks for: flowcli update processor -n NAME -w NUMBER")
 	return cmd
 }
 
@@ -48,4 +49,11 @@ func listing(c *cli, t thing, short string) *cobra.Command {
 func calledAs(name string, cmd *cobra.Command) *cobra.Command {
 	cmd.Use, cmd.Aliases = name+strings.TrimPrefix(cmd.Use, cmd.Name()), nil
 	return cmd
+}
+
+// otherWords has start, stop and any other word behind a verb say why there is nothing to do, and succeed.
+func otherWords(c *cli, verb *cobra.Command, why string) {
+	start := nothingToDo(c, "start", "Not needed", why)
+	start.RunE = func(*cobra.Command, []string) error { return c.notNeeded(verb.CommandPath(), why) }
+	argv.Otherwise(verb, start)
 }

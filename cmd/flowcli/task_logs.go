@@ -54,6 +54,10 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 		if *follow {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--follow", "it follows one call").WithHint("flowcli listen -n SOCKET -c log shows what all print")
 		}
+		var err error
+		if wanted.Tracking, err = c.runMeant(cmd.Context(), net, wanted.Tracking); err != nil {
+			return err
+		}
 		wanted.Ascend = true // what is searched for is found newest first
 		return c.logsOfMany(cmd.Context(), net, wanted, *attempt)
 	})

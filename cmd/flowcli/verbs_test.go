@@ -33,7 +33,7 @@ func TestProc(t *testing.T) {
 func TestVerbsThatAreNotNeededSaySo(t *testing.T) {
 	s := newShell(t, &fake{})
 	for _, line := range []string{
-		"db init", "db migrate", "--config", "-c", "agent start -p 8002 --clean", "worker start", "login", "logout -x",
+		"db init", "db migrate", "--config", "-c", "agent start -p 8002 --clean", "worker start", "worker stop -n w", "worker kill", "scheduler stop", "login", "logout -x",
 	} {
 		r := s.run(strings.Fields(line)...)
 		if r.code != 0 || r.out != "" || strings.Count(r.err, "\n") != 1 || !strings.Contains(r.err, "nothing to do") {
@@ -110,7 +110,8 @@ func TestWhatNodesServe(t *testing.T) {
 	wants(t, s.run("api", "start"), 0, "http://"+s.address+"\n")
 	complains(t, s.run("web"), 2, "serves no pages")
 	s.env = nil
-	for _, verb := range []string{"web", "api", "agent", "worker"} {
+	complains(t, s.run("worker", "stop"), 0, "nothing to do")
+	for _, verb := range []string{"web", "api", "worker"} {
 		complains(t, s.run(strings.Fields(verb)...), 5, "start one with `flow-node`")
 	}
 }

@@ -78,6 +78,8 @@ func (c *cli) known(ctx context.Context) (*messages.Identity, error) {
 	switch kind := messages.InfoOf(err); {
 	case err != nil && kind.Kind == messages.ErrorKind_DENIED:
 		return nil, err
+	case err != nil && strings.Contains(err.Error(), "tls: "): // a node is there, and not trusted; the client keeps only the text
+		return nil, err
 	case err != nil || who.Access != "closed" && who.User == "":
 		return nil, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -50,7 +51,7 @@ that is wrong. --dry-run makes these checks and shows the tree, and starts nothi
 flowcli workflow run nightly.yaml --no-wait --key night-17
 flowcli workflow run nightly.yaml --dry-run
 flowcli workflow run nightly.yaml --lines names.txt`,
-		Args: cobra.MaximumNArgs(1),
+		Args: atMostOne,
 	}
 	f.define(cmd)
 	cmd.Flags().StringVar(&f.id, "key", "", "another word for --id")
@@ -63,6 +64,9 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the file of a tree").WithHint("flowcli workflow --help tells what stands in one")
 		}
 		text, err := c.readTree(args[0])
+		if errors.Is(err, messages.NotFound) && !slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(args[0])) {
+			return hinted{err, "a saved workflow is run by its name: flowcli run " + args[0]}
+		}
 		if err != nil {
 			return err
 		}

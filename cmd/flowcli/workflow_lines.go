@@ -18,8 +18,8 @@ func (c *cli) linesOf(ctx context.Context, file string) (string, error) {
 		return "", err
 	}
 	lines := []string{}
-	for line := range strings.Lines(text) {
-		if line = strings.TrimRight(line, "\r\n"); strings.TrimSpace(line) != "" {
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
+		if strings.TrimSpace(line) != "" {
 			lines = append(lines, line)
 		}
 	}

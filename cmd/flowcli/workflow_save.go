@@ -29,7 +29,7 @@ Saved again, the new tree is what starts from then on; what runs goes on with it
 flowcli workflow save tidy.yaml -n nightly
 flowcli run nightly '["a.csv", "b.csv"]'
 flowcli update socket nightly --scheduled --cron "30 2 * * *"`,
-		Args: cobra.MaximumNArgs(1),
+		Args: atMostOne,
 	}
 	name := cmd.Flags().String("name", "", "its name (default the tree's, or else the file's)")
 	argv.Short(cmd.Flags(), "name", "n")

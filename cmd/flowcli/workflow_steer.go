@@ -68,7 +68,7 @@ func newWorkflowAnswer(c *cli) *cobra.Command {
 		Example: `flowcli workflow ls --waiting
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"`,
-		Args: cobra.MaximumNArgs(3),
+		Args: wordsBetween(0, 3),
 	}
 	flags := cmd.Flags()
 	refuse := flags.String("refuse", "", "refuse it, with a reason: the part fails")

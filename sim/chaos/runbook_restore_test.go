@@ -22,7 +22,7 @@ func TestRunbooksOfGoingBack(t *testing.T) {
 	hasWords(t, typeIn(t, w, "! flowcli db drop --yes another"), "this network is called flow")
 	typeIn(t, w, "flowcli db drop --yes flow")
 	eventually(t, "all to be gone", func() bool {
-		return typeIn(t, w, "flowcli -o jsonl ls processors; flowcli -o jsonl ls queues; flowcli -o jsonl ls calls") == ""
+		return typeIn(t, w, "flowcli -o jsonl ls processors; flowcli -o jsonl ls queues; flowcli -o jsonl ls calls --unfinished") == ""
 	})
 
 	beside, err := New(w.Bin, t.TempDir(), 1)

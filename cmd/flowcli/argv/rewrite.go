@@ -146,6 +146,14 @@ func Word(c *cobra.Command) { c.Annotations = map[string]string{withWord: ""} }
 // TakesWord says whether it does.
 func TakesWord(c *cobra.Command) bool { _, ok := c.Annotations[withWord]; return ok }
 
+const otherwise = "otherwise"
+
+// Otherwise adds a command behind another, which also stands for any word that is no command there.
+func Otherwise(c, child *cobra.Command) {
+	c.AddCommand(child)
+	c.Annotations = map[string]string{otherwise: child.Name()}
+}
+
 func (r *reader) verb(word string) error {
 	for _, c := range r.command.Commands() {
 		if c.Name() == word || c.HasAlias(word) {
@@ -153,6 +161,9 @@ func (r *reader) verb(word string) error {
 			r.enter(c)
 			return nil
 		}
+	}
+	if name, ok := r.command.Annotations[otherwise]; ok {
+		return r.verb(name)
 	}
 	if TakesWord(r.command) {
 		r.rest = append(r.rest, word)
