@@ -36,20 +36,40 @@ func appendOften(b []byte, m proto.Message) (_ []byte, valid bool) {
 }
 
 func appendEnqueue(b []byte, m *Enqueue) []byte {
-	b = wire.Bytes(b, 1, m.Id)
-	b = wire.Bytes(b, 2, m.Socket)
+	if len(m.Id) > 0 {
+		b = wire.Element(b, 1, m.Id)
+	}
+	if len(m.Socket) > 0 {
+		b = wire.Element(b, 2, m.Socket)
+	}
 	if m.Arguments != nil {
 		b = appendIn(b, 3, m.Arguments, appendArguments)
 	}
-	b = wire.Bytes(b, 4, m.Content)
-	b = wire.Bytes(b, 5, m.Owner)
-	b = wire.Number(b, 6, m.Priority)
-	b = wire.Bytes(b, 7, m.Tracking)
-	b = wire.Bytes(b, 8, m.Parent)
-	b = wire.Bytes(b, 9, m.Taskparent)
-	b = wire.Bytes(b, 10, m.Flowparent)
+	if len(m.Content) > 0 {
+		b = wire.Element(b, 4, m.Content)
+	}
+	if len(m.Owner) > 0 {
+		b = wire.Element(b, 5, m.Owner)
+	}
+	if m.Priority != 0 {
+		b = wire.Number(b, 6, m.Priority)
+	}
+	if len(m.Tracking) > 0 {
+		b = wire.Element(b, 7, m.Tracking)
+	}
+	if len(m.Parent) > 0 {
+		b = wire.Element(b, 8, m.Parent)
+	}
+	if len(m.Taskparent) > 0 {
+		b = wire.Element(b, 9, m.Taskparent)
+	}
+	if len(m.Flowparent) > 0 {
+		b = wire.Element(b, 10, m.Flowparent)
+	}
 	b = wire.Flag(b, 11, m.ToGate)
-	b = wire.Bytes(b, 70, m.Trace)
+	if len(m.Trace) > 0 {
+		b = wire.Element(b, 70, m.Trace)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -62,7 +82,9 @@ func validEnqueue(m *Enqueue) bool {
 }
 
 func appendArguments(b []byte, m *Arguments) []byte {
-	b = wire.Each(b, 1, m.Positional)
+	if len(m.Positional) > 0 {
+		b = wire.Each(b, 1, m.Positional)
+	}
 	for _, e := range m.Named {
 		b = appendIn(b, 2, e, appendNamedValue)
 	}
@@ -82,8 +104,12 @@ func validArguments(m *Arguments) bool {
 }
 
 func appendNamedValue(b []byte, m *NamedValue) []byte {
-	b = wire.Bytes(b, 1, m.Name)
-	b = wire.Bytes(b, 2, m.Value)
+	if len(m.Name) > 0 {
+		b = wire.Element(b, 1, m.Name)
+	}
+	if len(m.Value) > 0 {
+		b = wire.Element(b, 2, m.Value)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -95,24 +121,48 @@ func validNamedValue(m *NamedValue) bool {
 }
 
 func appendComplete(b []byte, m *Complete) []byte {
-	b = wire.Bytes(b, 1, m.Session)
-	b = wire.Bytes(b, 2, m.Slot)
-	b = wire.Bytes(b, 3, m.Call)
-	b = wire.Number(b, 4, m.Attempt)
-	b = wire.Number(b, 5, m.Outcome)
-	b = wire.Bytes(b, 6, m.Result)
+	if len(m.Session) > 0 {
+		b = wire.Element(b, 1, m.Session)
+	}
+	if len(m.Slot) > 0 {
+		b = wire.Element(b, 2, m.Slot)
+	}
+	if len(m.Call) > 0 {
+		b = wire.Element(b, 3, m.Call)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 4, m.Attempt)
+	}
+	if m.Outcome != 0 {
+		b = wire.Number(b, 5, m.Outcome)
+	}
+	if len(m.Result) > 0 {
+		b = wire.Element(b, 6, m.Result)
+	}
 	if m.Failure != nil {
 		b = appendIn(b, 7, m.Failure, appendFailure)
 	}
-	b = wire.Bytes(b, 8, m.Log)
-	b = wire.Number(b, 9, m.Jitter)
-	b = wire.Number(b, 10, m.Started)
-	b = wire.Number(b, 11, m.Ended)
-	b = wire.Bytes(b, 13, m.Output)
+	if len(m.Log) > 0 {
+		b = wire.Element(b, 8, m.Log)
+	}
+	if m.Jitter != 0 {
+		b = wire.Number(b, 9, m.Jitter)
+	}
+	if m.Started != 0 {
+		b = wire.Number(b, 10, m.Started)
+	}
+	if m.Ended != 0 {
+		b = wire.Number(b, 11, m.Ended)
+	}
+	if len(m.Output) > 0 {
+		b = wire.Element(b, 13, m.Output)
+	}
 	for _, e := range m.Routed {
 		b = appendIn(b, 56, e, appendNamedValue)
 	}
-	b = wire.Bytes(b, 61, m.Workflow)
+	if len(m.Workflow) > 0 {
+		b = wire.Element(b, 61, m.Workflow)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -130,17 +180,39 @@ func validComplete(m *Complete) bool {
 }
 
 func appendFailure(b []byte, m *Failure) []byte {
-	b = wire.Bytes(b, 1, m.Type)
-	b = wire.Bytes(b, 2, m.Message)
-	b = wire.Bytes(b, 3, m.Traceback)
-	b = wire.Each(b, 4, m.Bases)
-	b = wire.Bytes(b, 5, m.Path)
-	b = wire.Bytes(b, 6, m.Call)
-	b = wire.Number(b, 7, m.RetryAfter)
-	b = wire.Bytes(b, 8, m.Args)
-	b = wire.Bytes(b, 9, m.Node)
-	b = wire.Bytes(b, 10, m.Commit)
-	b = wire.Number(b, 11, m.Attempt)
+	if len(m.Type) > 0 {
+		b = wire.Element(b, 1, m.Type)
+	}
+	if len(m.Message) > 0 {
+		b = wire.Element(b, 2, m.Message)
+	}
+	if len(m.Traceback) > 0 {
+		b = wire.Element(b, 3, m.Traceback)
+	}
+	if len(m.Bases) > 0 {
+		b = wire.Each(b, 4, m.Bases)
+	}
+	if len(m.Path) > 0 {
+		b = wire.Element(b, 5, m.Path)
+	}
+	if len(m.Call) > 0 {
+		b = wire.Element(b, 6, m.Call)
+	}
+	if m.RetryAfter != 0 {
+		b = wire.Number(b, 7, m.RetryAfter)
+	}
+	if len(m.Args) > 0 {
+		b = wire.Element(b, 8, m.Args)
+	}
+	if len(m.Node) > 0 {
+		b = wire.Element(b, 9, m.Node)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 10, m.Commit)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 11, m.Attempt)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -172,10 +244,18 @@ func validCompleteBatch(m *CompleteBatch) bool {
 }
 
 func appendPutChunk(b []byte, m *PutChunk) []byte {
-	b = wire.Bytes(b, 1, m.Hash)
-	b = wire.Number(b, 2, m.Size)
-	b = wire.Number(b, 3, m.Index)
-	b = wire.Bytes(b, 4, m.Data)
+	if len(m.Hash) > 0 {
+		b = wire.Element(b, 1, m.Hash)
+	}
+	if m.Size != 0 {
+		b = wire.Number(b, 2, m.Size)
+	}
+	if m.Index != 0 {
+		b = wire.Number(b, 3, m.Index)
+	}
+	if len(m.Data) > 0 {
+		b = wire.Element(b, 4, m.Data)
+	}
 	b = wire.Flag(b, 5, m.Client)
 	return append(b, m.unknownFields...)
 }
@@ -206,7 +286,9 @@ func appendCallResponse(b []byte, m *CallResponse) []byte {
 	if m.Call != nil {
 		b = appendIn(b, 1, m.Call, appendCall)
 	}
-	b = wire.Number(b, 2, m.Index)
+	if m.Index != 0 {
+		b = wire.Number(b, 2, m.Index)
+	}
 	b = wire.Flag(b, 3, m.Duplicate)
 	return append(b, m.unknownFields...)
 }
@@ -220,32 +302,84 @@ func validCallResponse(m *CallResponse) bool {
 }
 
 func appendCall(b []byte, m *Call) []byte {
-	b = wire.Bytes(b, 1, m.Id)
-	b = wire.Bytes(b, 2, m.Socket)
-	b = wire.Bytes(b, 3, m.Name)
-	b = wire.Number(b, 4, m.State)
-	b = wire.Bytes(b, 5, m.Owner)
-	b = wire.Number(b, 6, m.Received)
-	b = wire.Number(b, 7, m.Started)
-	b = wire.Number(b, 8, m.Finished)
-	b = wire.Number(b, 9, m.Lastupdated)
-	b = wire.Bytes(b, 10, m.Tracking)
-	b = wire.Bytes(b, 11, m.Parent)
-	b = wire.Bytes(b, 12, m.Taskparent)
-	b = wire.Bytes(b, 13, m.Flowparent)
-	b = wire.Number(b, 14, m.Attempt)
-	b = wire.Number(b, 15, m.Tries)
-	b = wire.Number(b, 16, m.Crashes)
-	b = wire.Number(b, 17, m.Lost)
-	b = wire.Number(b, 18, m.Seq)
-	b = wire.Number(b, 19, m.Priority)
-	b = wire.Bytes(b, 20, m.Content)
-	b = wire.Bytes(b, 21, m.Waiting)
-	b = wire.Bytes(b, 22, m.Session)
-	b = wire.Bytes(b, 23, m.Slot)
-	b = wire.Bytes(b, 24, m.Commit)
-	b = wire.Bytes(b, 25, m.Node)
-	b = wire.Number(b, 26, m.RetryAt)
+	if len(m.Id) > 0 {
+		b = wire.Element(b, 1, m.Id)
+	}
+	if len(m.Socket) > 0 {
+		b = wire.Element(b, 2, m.Socket)
+	}
+	if len(m.Name) > 0 {
+		b = wire.Element(b, 3, m.Name)
+	}
+	if m.State != 0 {
+		b = wire.Number(b, 4, m.State)
+	}
+	if len(m.Owner) > 0 {
+		b = wire.Element(b, 5, m.Owner)
+	}
+	if m.Received != 0 {
+		b = wire.Number(b, 6, m.Received)
+	}
+	if m.Started != 0 {
+		b = wire.Number(b, 7, m.Started)
+	}
+	if m.Finished != 0 {
+		b = wire.Number(b, 8, m.Finished)
+	}
+	if m.Lastupdated != 0 {
+		b = wire.Number(b, 9, m.Lastupdated)
+	}
+	if len(m.Tracking) > 0 {
+		b = wire.Element(b, 10, m.Tracking)
+	}
+	if len(m.Parent) > 0 {
+		b = wire.Element(b, 11, m.Parent)
+	}
+	if len(m.Taskparent) > 0 {
+		b = wire.Element(b, 12, m.Taskparent)
+	}
+	if len(m.Flowparent) > 0 {
+		b = wire.Element(b, 13, m.Flowparent)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 14, m.Attempt)
+	}
+	if m.Tries != 0 {
+		b = wire.Number(b, 15, m.Tries)
+	}
+	if m.Crashes != 0 {
+		b = wire.Number(b, 16, m.Crashes)
+	}
+	if m.Lost != 0 {
+		b = wire.Number(b, 17, m.Lost)
+	}
+	if m.Seq != 0 {
+		b = wire.Number(b, 18, m.Seq)
+	}
+	if m.Priority != 0 {
+		b = wire.Number(b, 19, m.Priority)
+	}
+	if len(m.Content) > 0 {
+		b = wire.Element(b, 20, m.Content)
+	}
+	if len(m.Waiting) > 0 {
+		b = wire.Element(b, 21, m.Waiting)
+	}
+	if len(m.Session) > 0 {
+		b = wire.Element(b, 22, m.Session)
+	}
+	if len(m.Slot) > 0 {
+		b = wire.Element(b, 23, m.Slot)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 24, m.Commit)
+	}
+	if len(m.Node) > 0 {
+		b = wire.Element(b, 25, m.Node)
+	}
+	if m.RetryAt != 0 {
+		b = wire.Number(b, 26, m.RetryAt)
+	}
 	for _, e := range m.Events {
 		b = appendIn(b, 27, e, appendEvent)
 	}
@@ -255,33 +389,59 @@ func appendCall(b []byte, m *Call) []byte {
 	if m.Arguments != nil {
 		b = appendIn(b, 29, m.Arguments, appendArguments)
 	}
-	b = wire.Bytes(b, 30, m.Result)
-	b = wire.Bytes(b, 31, m.Log)
+	if len(m.Result) > 0 {
+		b = wire.Element(b, 30, m.Result)
+	}
+	if len(m.Log) > 0 {
+		b = wire.Element(b, 31, m.Log)
+	}
 	b = wire.Flag(b, 32, m.HasResult)
-	b = wire.Number(b, 33, m.Size)
-	b = wire.Bytes(b, 34, m.Output)
+	if m.Size != 0 {
+		b = wire.Number(b, 33, m.Size)
+	}
+	if len(m.Output) > 0 {
+		b = wire.Element(b, 34, m.Output)
+	}
 	b = wire.Flag(b, 35, m.HasOutput)
-	b = wire.Number(b, 36, m.Hops)
-	b = wire.Bytes(b, 37, m.Plug)
-	b = wire.Each(b, 38, m.Parents)
-	b = wire.Each(b, 39, m.Arrivals)
-	b = wire.Bytes(b, 40, m.Joined)
-	b = wire.Bytes(b, 41, m.RoutingKey)
-	b = wire.Number(b, 46, m.Tick)
+	if m.Hops != 0 {
+		b = wire.Number(b, 36, m.Hops)
+	}
+	if len(m.Plug) > 0 {
+		b = wire.Element(b, 37, m.Plug)
+	}
+	if len(m.Parents) > 0 {
+		b = wire.Each(b, 38, m.Parents)
+	}
+	if len(m.Arrivals) > 0 {
+		b = wire.Each(b, 39, m.Arrivals)
+	}
+	if len(m.Joined) > 0 {
+		b = wire.Element(b, 40, m.Joined)
+	}
+	if len(m.RoutingKey) > 0 {
+		b = wire.Element(b, 41, m.RoutingKey)
+	}
+	if m.Tick != 0 {
+		b = wire.Number(b, 46, m.Tick)
+	}
 	b = wire.Flag(b, 47, m.CatchUp)
 	b = wire.Flag(b, 56, m.Large)
 	b = wire.Flag(b, 57, m.HasLog)
 	if m.Step != nil {
 		b = appendIn(b, 60, m.Step, appendStep)
 	}
-	b = wire.Bytes(b, 61, m.Workflow)
+	if len(m.Workflow) > 0 {
+		b = wire.Element(b, 61, m.Workflow)
+	}
 	for _, e := range m.Awaits {
 		b = appendIn(b, 62, e, appendAwaited)
 	}
 	if m.Rerun != nil {
 		b = appendIn(b, 63, m.Rerun, appendRerun)
 	}
-	b = wire.Bytes(b, 70, m.Trace)
+	if len(m.Trace) > 0 {
+		b = wire.Element(b, 70, m.Trace)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -307,11 +467,21 @@ func validCall(m *Call) bool {
 }
 
 func appendEvent(b []byte, m *Event) []byte {
-	b = wire.Bytes(b, 1, m.Name)
-	b = wire.Number(b, 2, m.Time)
-	b = wire.Bytes(b, 3, m.Note)
-	b = wire.Number(b, 4, m.Attempt)
-	b = wire.Bytes(b, 5, m.Node)
+	if len(m.Name) > 0 {
+		b = wire.Element(b, 1, m.Name)
+	}
+	if m.Time != 0 {
+		b = wire.Number(b, 2, m.Time)
+	}
+	if len(m.Note) > 0 {
+		b = wire.Element(b, 3, m.Note)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 4, m.Attempt)
+	}
+	if len(m.Node) > 0 {
+		b = wire.Element(b, 5, m.Node)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -323,16 +493,28 @@ func validEvent(m *Event) bool {
 }
 
 func appendStep(b []byte, m *Step) []byte {
-	b = wire.Number(b, 1, m.Workflow)
-	b = wire.Number(b, 2, m.Part)
-	b = wire.Number(b, 3, m.Member)
-	b = wire.Bytes(b, 4, m.Path)
+	if m.Workflow != 0 {
+		b = wire.Number(b, 1, m.Workflow)
+	}
+	if m.Part != 0 {
+		b = wire.Number(b, 2, m.Part)
+	}
+	if m.Member != 0 {
+		b = wire.Number(b, 3, m.Member)
+	}
+	if len(m.Path) > 0 {
+		b = wire.Element(b, 4, m.Path)
+	}
 	if m.Policy != nil {
 		b = appendIn(b, 5, m.Policy, appendStepPolicy)
 	}
 	b = wire.Flag(b, 6, m.Answers)
-	b = wire.Number(b, 7, m.Hops)
-	b = wire.Number(b, 8, m.Pinned)
+	if m.Hops != 0 {
+		b = wire.Number(b, 7, m.Hops)
+	}
+	if m.Pinned != 0 {
+		b = wire.Number(b, 8, m.Pinned)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -348,7 +530,9 @@ func appendStepPolicy(b []byte, m *StepPolicy) []byte {
 	b = wire.OptionalNumber(b, 1, m.Retries)
 	b = wire.OptionalNumber(b, 2, m.Retrydelay)
 	b = wire.OptionalNumber(b, 3, m.Timelimit)
-	b = wire.Each(b, 4, m.NoRetry)
+	if len(m.NoRetry) > 0 {
+		b = wire.Each(b, 4, m.NoRetry)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -361,10 +545,18 @@ func validStepPolicy(m *StepPolicy) bool {
 }
 
 func appendAwaited(b []byte, m *Awaited) []byte {
-	b = wire.Bytes(b, 1, m.Event)
-	b = wire.Bytes(b, 2, m.Path)
-	b = wire.Number(b, 3, m.Since)
-	b = wire.Number(b, 4, m.Until)
+	if len(m.Event) > 0 {
+		b = wire.Element(b, 1, m.Event)
+	}
+	if len(m.Path) > 0 {
+		b = wire.Element(b, 2, m.Path)
+	}
+	if m.Since != 0 {
+		b = wire.Number(b, 3, m.Since)
+	}
+	if m.Until != 0 {
+		b = wire.Number(b, 4, m.Until)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -376,7 +568,9 @@ func validAwaited(m *Awaited) bool {
 }
 
 func appendRerun(b []byte, m *Rerun) []byte {
-	b = wire.Bytes(b, 1, m.Of)
+	if len(m.Of) > 0 {
+		b = wire.Element(b, 1, m.Of)
+	}
 	for _, e := range m.From {
 		b = appendIn(b, 2, e, appendPlace)
 	}
@@ -400,8 +594,12 @@ func validRerun(m *Rerun) bool {
 }
 
 func appendPlace(b []byte, m *Place) []byte {
-	b = wire.Number(b, 1, m.Part)
-	b = wire.Number(b, 2, m.Member)
+	if m.Part != 0 {
+		b = wire.Number(b, 1, m.Part)
+	}
+	if m.Member != 0 {
+		b = wire.Number(b, 2, m.Member)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -432,20 +630,48 @@ func validAwaitSomeResponse(m *AwaitSomeResponse) bool {
 }
 
 func appendCallInfo(b []byte, m *CallInfo) []byte {
-	b = wire.Bytes(b, 1, m.Id)
-	b = wire.Bytes(b, 2, m.Name)
-	b = wire.Bytes(b, 3, m.Socket)
-	b = wire.Bytes(b, 4, m.State)
-	b = wire.Bytes(b, 5, m.Owner)
-	b = wire.Number(b, 6, m.Received)
-	b = wire.Number(b, 7, m.Started)
-	b = wire.Number(b, 8, m.Finished)
-	b = wire.Number(b, 9, m.Lastupdated)
-	b = wire.Bytes(b, 10, m.Tracking)
-	b = wire.Bytes(b, 11, m.Parent)
-	b = wire.Bytes(b, 12, m.Taskparent)
-	b = wire.Bytes(b, 13, m.Flowparent)
-	b = wire.Number(b, 14, m.Attempts)
+	if len(m.Id) > 0 {
+		b = wire.Element(b, 1, m.Id)
+	}
+	if len(m.Name) > 0 {
+		b = wire.Element(b, 2, m.Name)
+	}
+	if len(m.Socket) > 0 {
+		b = wire.Element(b, 3, m.Socket)
+	}
+	if len(m.State) > 0 {
+		b = wire.Element(b, 4, m.State)
+	}
+	if len(m.Owner) > 0 {
+		b = wire.Element(b, 5, m.Owner)
+	}
+	if m.Received != 0 {
+		b = wire.Number(b, 6, m.Received)
+	}
+	if m.Started != 0 {
+		b = wire.Number(b, 7, m.Started)
+	}
+	if m.Finished != 0 {
+		b = wire.Number(b, 8, m.Finished)
+	}
+	if m.Lastupdated != 0 {
+		b = wire.Number(b, 9, m.Lastupdated)
+	}
+	if len(m.Tracking) > 0 {
+		b = wire.Element(b, 10, m.Tracking)
+	}
+	if len(m.Parent) > 0 {
+		b = wire.Element(b, 11, m.Parent)
+	}
+	if len(m.Taskparent) > 0 {
+		b = wire.Element(b, 12, m.Taskparent)
+	}
+	if len(m.Flowparent) > 0 {
+		b = wire.Element(b, 13, m.Flowparent)
+	}
+	if m.Attempts != 0 {
+		b = wire.Number(b, 14, m.Attempts)
+	}
 	if m.Result != nil {
 		b = wire.Element(b, 15, m.GetResult())
 	}
@@ -455,33 +681,65 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	for _, e := range m.Events {
 		b = appendIn(b, 17, e, appendEvent)
 	}
-	b = wire.Bytes(b, 18, m.Waiting)
+	if len(m.Waiting) > 0 {
+		b = wire.Element(b, 18, m.Waiting)
+	}
 	if m.Arguments != nil {
 		b = appendIn(b, 19, m.Arguments, appendArguments)
 	}
-	b = wire.Bytes(b, 20, m.Log)
-	b = wire.Bytes(b, 21, m.Commit)
-	b = wire.Bytes(b, 22, m.Node)
-	b = wire.Number(b, 23, m.Priority)
+	if len(m.Log) > 0 {
+		b = wire.Element(b, 20, m.Log)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 21, m.Commit)
+	}
+	if len(m.Node) > 0 {
+		b = wire.Element(b, 22, m.Node)
+	}
+	if m.Priority != 0 {
+		b = wire.Number(b, 23, m.Priority)
+	}
 	if m.Position != nil {
 		b = appendIn(b, 24, m.Position, appendPosition)
 	}
 	b = wire.Flag(b, 25, m.Duplicate)
-	b = wire.Number(b, 26, m.Tries)
-	b = wire.Number(b, 27, m.Crashes)
-	b = wire.Number(b, 28, m.Lost)
+	if m.Tries != 0 {
+		b = wire.Number(b, 26, m.Tries)
+	}
+	if m.Crashes != 0 {
+		b = wire.Number(b, 27, m.Crashes)
+	}
+	if m.Lost != 0 {
+		b = wire.Number(b, 28, m.Lost)
+	}
 	if m.Output != nil {
 		b = wire.Element(b, 29, m.GetOutput())
 	}
-	b = wire.Bytes(b, 30, m.Plug)
-	b = wire.Each(b, 31, m.Parents)
-	b = wire.Bytes(b, 32, m.Joined)
-	b = wire.Bytes(b, 41, m.RoutingKey)
-	b = wire.Number(b, 46, m.Tick)
+	if len(m.Plug) > 0 {
+		b = wire.Element(b, 30, m.Plug)
+	}
+	if len(m.Parents) > 0 {
+		b = wire.Each(b, 31, m.Parents)
+	}
+	if len(m.Joined) > 0 {
+		b = wire.Element(b, 32, m.Joined)
+	}
+	if len(m.RoutingKey) > 0 {
+		b = wire.Element(b, 41, m.RoutingKey)
+	}
+	if m.Tick != 0 {
+		b = wire.Number(b, 46, m.Tick)
+	}
 	b = wire.Flag(b, 47, m.CatchUp)
-	b = wire.Number(b, 56, m.ResultSize)
-	b = wire.Bytes(b, 60, m.Path)
-	b = wire.Bytes(b, 61, m.Workflow)
+	if m.ResultSize != 0 {
+		b = wire.Number(b, 56, m.ResultSize)
+	}
+	if len(m.Path) > 0 {
+		b = wire.Element(b, 60, m.Path)
+	}
+	if len(m.Workflow) > 0 {
+		b = wire.Element(b, 61, m.Workflow)
+	}
 	for _, e := range m.Awaits {
 		b = appendIn(b, 62, e, appendAwaited)
 	}
@@ -489,7 +747,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 		b = appendIn(b, 65, m.Progress, appendProgress)
 	}
 	b = wire.Flag(b, 66, m.IsWorkflow)
-	b = wire.Bytes(b, 70, m.TraceId)
+	if len(m.TraceId) > 0 {
+		b = wire.Element(b, 70, m.TraceId)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -516,8 +776,12 @@ func validCallInfo(m *CallInfo) bool {
 }
 
 func appendPosition(b []byte, m *Position) []byte {
-	b = wire.Number(b, 1, m.Group)
-	b = wire.Number(b, 2, m.Index)
+	if m.Group != 0 {
+		b = wire.Number(b, 1, m.Group)
+	}
+	if m.Index != 0 {
+		b = wire.Number(b, 2, m.Index)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -529,8 +793,12 @@ func validPosition(m *Position) bool {
 }
 
 func appendProgress(b []byte, m *Progress) []byte {
-	b = wire.Number(b, 1, m.Done)
-	b = wire.Number(b, 2, m.Total)
+	if m.Done != 0 {
+		b = wire.Number(b, 1, m.Done)
+	}
+	if m.Total != 0 {
+		b = wire.Number(b, 2, m.Total)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -542,7 +810,9 @@ func validProgress(m *Progress) bool {
 }
 
 func appendStreamResponse(b []byte, m *StreamResponse) []byte {
-	b = wire.Number(b, 1, m.Tag)
+	if m.Tag != 0 {
+		b = wire.Number(b, 1, m.Tag)
+	}
 	if m.Call != nil {
 		b = appendIn(b, 2, m.Call, appendCallInfo)
 	}
@@ -570,13 +840,27 @@ func validStreamResponse(m *StreamResponse) bool {
 }
 
 func appendErrorInfo(b []byte, m *ErrorInfo) []byte {
-	b = wire.Number(b, 1, m.Kind)
-	b = wire.Bytes(b, 2, m.Op)
-	b = wire.Bytes(b, 3, m.Subject)
-	b = wire.Bytes(b, 4, m.Reason)
-	b = wire.Bytes(b, 5, m.Hint)
-	b = wire.Bytes(b, 6, m.Leader)
-	b = wire.Number(b, 7, m.RetryAfter)
+	if m.Kind != 0 {
+		b = wire.Number(b, 1, m.Kind)
+	}
+	if len(m.Op) > 0 {
+		b = wire.Element(b, 2, m.Op)
+	}
+	if len(m.Subject) > 0 {
+		b = wire.Element(b, 3, m.Subject)
+	}
+	if len(m.Reason) > 0 {
+		b = wire.Element(b, 4, m.Reason)
+	}
+	if len(m.Hint) > 0 {
+		b = wire.Element(b, 5, m.Hint)
+	}
+	if len(m.Leader) > 0 {
+		b = wire.Element(b, 6, m.Leader)
+	}
+	if m.RetryAfter != 0 {
+		b = wire.Number(b, 7, m.RetryAfter)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -607,23 +891,57 @@ func validResultsResponse(m *ResultsResponse) bool {
 }
 
 func appendCallOfBlock(b []byte, m *Call) []byte {
-	b = wire.Number(b, 4, m.State)
-	b = wire.Number(b, 7, m.Started)
-	b = wire.Number(b, 8, m.Finished)
-	b = wire.Number(b, 9, m.Lastupdated)
-	b = wire.Bytes(b, 11, m.Parent)
-	b = wire.Bytes(b, 12, m.Taskparent)
-	b = wire.Bytes(b, 13, m.Flowparent)
-	b = wire.Number(b, 14, m.Attempt)
-	b = wire.Number(b, 15, m.Tries)
-	b = wire.Number(b, 16, m.Crashes)
-	b = wire.Number(b, 17, m.Lost)
-	b = wire.Bytes(b, 21, m.Waiting)
-	b = wire.Bytes(b, 22, m.Session)
-	b = wire.Bytes(b, 23, m.Slot)
-	b = wire.Bytes(b, 24, m.Commit)
-	b = wire.Bytes(b, 25, m.Node)
-	b = wire.Number(b, 26, m.RetryAt)
+	if m.State != 0 {
+		b = wire.Number(b, 4, m.State)
+	}
+	if m.Started != 0 {
+		b = wire.Number(b, 7, m.Started)
+	}
+	if m.Finished != 0 {
+		b = wire.Number(b, 8, m.Finished)
+	}
+	if m.Lastupdated != 0 {
+		b = wire.Number(b, 9, m.Lastupdated)
+	}
+	if len(m.Parent) > 0 {
+		b = wire.Element(b, 11, m.Parent)
+	}
+	if len(m.Taskparent) > 0 {
+		b = wire.Element(b, 12, m.Taskparent)
+	}
+	if len(m.Flowparent) > 0 {
+		b = wire.Element(b, 13, m.Flowparent)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 14, m.Attempt)
+	}
+	if m.Tries != 0 {
+		b = wire.Number(b, 15, m.Tries)
+	}
+	if m.Crashes != 0 {
+		b = wire.Number(b, 16, m.Crashes)
+	}
+	if m.Lost != 0 {
+		b = wire.Number(b, 17, m.Lost)
+	}
+	if len(m.Waiting) > 0 {
+		b = wire.Element(b, 21, m.Waiting)
+	}
+	if len(m.Session) > 0 {
+		b = wire.Element(b, 22, m.Session)
+	}
+	if len(m.Slot) > 0 {
+		b = wire.Element(b, 23, m.Slot)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 24, m.Commit)
+	}
+	if len(m.Node) > 0 {
+		b = wire.Element(b, 25, m.Node)
+	}
+	if m.RetryAt != 0 {
+		b = wire.Number(b, 26, m.RetryAt)
+	}
 	for _, e := range m.Events[min(1, len(m.Events)):] {
 		b = appendIn(b, 27, e, appendEvent)
 	}
@@ -633,26 +951,50 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if m.Arguments != nil {
 		b = appendIn(b, 29, m.Arguments, appendArguments)
 	}
-	b = wire.Bytes(b, 30, m.Result)
-	b = wire.Bytes(b, 31, m.Log)
+	if len(m.Result) > 0 {
+		b = wire.Element(b, 30, m.Result)
+	}
+	if len(m.Log) > 0 {
+		b = wire.Element(b, 31, m.Log)
+	}
 	b = wire.Flag(b, 32, m.HasResult)
-	b = wire.Number(b, 33, m.Size)
-	b = wire.Bytes(b, 34, m.Output)
+	if m.Size != 0 {
+		b = wire.Number(b, 33, m.Size)
+	}
+	if len(m.Output) > 0 {
+		b = wire.Element(b, 34, m.Output)
+	}
 	b = wire.Flag(b, 35, m.HasOutput)
-	b = wire.Number(b, 36, m.Hops)
-	b = wire.Bytes(b, 37, m.Plug)
-	b = wire.Each(b, 38, m.Parents)
-	b = wire.Each(b, 39, m.Arrivals)
-	b = wire.Bytes(b, 40, m.Joined)
-	b = wire.Bytes(b, 41, m.RoutingKey)
-	b = wire.Number(b, 46, m.Tick)
+	if m.Hops != 0 {
+		b = wire.Number(b, 36, m.Hops)
+	}
+	if len(m.Plug) > 0 {
+		b = wire.Element(b, 37, m.Plug)
+	}
+	if len(m.Parents) > 0 {
+		b = wire.Each(b, 38, m.Parents)
+	}
+	if len(m.Arrivals) > 0 {
+		b = wire.Each(b, 39, m.Arrivals)
+	}
+	if len(m.Joined) > 0 {
+		b = wire.Element(b, 40, m.Joined)
+	}
+	if len(m.RoutingKey) > 0 {
+		b = wire.Element(b, 41, m.RoutingKey)
+	}
+	if m.Tick != 0 {
+		b = wire.Number(b, 46, m.Tick)
+	}
 	b = wire.Flag(b, 47, m.CatchUp)
 	b = wire.Flag(b, 56, m.Large)
 	b = wire.Flag(b, 57, m.HasLog)
 	if m.Step != nil {
 		b = appendIn(b, 60, m.Step, appendStep)
 	}
-	b = wire.Bytes(b, 61, m.Workflow)
+	if len(m.Workflow) > 0 {
+		b = wire.Element(b, 61, m.Workflow)
+	}
 	for _, e := range m.Awaits {
 		b = appendIn(b, 62, e, appendAwaited)
 	}

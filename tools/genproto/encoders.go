@@ -67,6 +67,8 @@ func (w *codecWriter) encoder(m *protogen.Message, suffix string, valueOf func(f
 	w.line("return append(b, m.unknownFields...)\n}\n")
 }
 
+// appendField tests for the zero value in place: most fields have it, and the functions of
+// messages/wire are too large to be inlined.
 func (w *codecWriter) appendField(f *protogen.Field, value string) {
 	n, list, optional := f.Desc.Number(), f.Desc.IsList(), f.Desc.HasOptionalKeyword()
 	switch s := shapeOf(f); {
@@ -75,15 +77,15 @@ func (w *codecWriter) appendField(f *protogen.Field, value string) {
 	case s == nested:
 		w.line("if %[1]s != nil {\nb = appendIn(b, %[2]d, %[1]s, append%[3]s)\n}", value, n, f.Message.GoIdent.GoName)
 	case s == text && list:
-		w.line("b = wire.Each(b, %d, %s)", n, value)
+		w.line("if len(%[1]s) > 0 {\nb = wire.Each(b, %[2]d, %[1]s)\n}", value, n)
 	case s == text && optional:
 		w.line("if %s != nil {\nb = wire.Element(b, %d, m.Get%s())\n}", value, n, f.GoName)
 	case s == text:
-		w.line("b = wire.Bytes(b, %d, %s)", n, value)
+		w.line("if len(%[1]s) > 0 {\nb = wire.Element(b, %[2]d, %[1]s)\n}", value, n)
 	case s == number && optional:
 		w.line("b = wire.OptionalNumber(b, %d, %s)", n, value)
 	case s == number:
-		w.line("b = wire.Number(b, %d, %s)", n, value)
+		w.line("if %[1]s != 0 {\nb = wire.Number(b, %[2]d, %[1]s)\n}", value, n)
 	case s == boolean && !optional:
 		w.line("b = wire.Flag(b, %d, %s)", n, value)
 	default:
