@@ -59,6 +59,7 @@ func TestWithoutAMajorityTheNetworkSaysSo(t *testing.T) {
 		}
 	}
 	l.gives(socket, `["y"]`, `"Do this String: y"`)
+	ready(l) // that call needed one partition; the other may still be electing its leader
 	if out := ask(5*time.Second, "network"); out.Code != 0 {
 		t.Errorf("with all nodes again: exit %d: %s", out.Code, out.Stderr)
 	}
