@@ -1,0 +1,45 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"strings"
+	"testing"
+)
+
+// exits types a line, which must give an exit code and words. Its input is the value of a secret.
+func (l *lab) exits(line string, code int, words string) {
+	l.t.Helper()
+	out, err := l.w.CLI(l.t.Context(), l.w.Nodes[0].Address(), strings.NewReader("a:b"), strings.Fields(line)...)
+	if err != nil || out.Code != code || !strings.Contains(out.Stdout+out.Stderr, words) {
+		l.t.Errorf("%s: %+v, %v", line, out, err)
+	}
+}
+
+func TestAProcessorTakesTheSocketsOfItsPathAlong(t *testing.T) {
+	const refused = 4 // a conflict
+	l := newLab(t, 1)
+	add := "add processor -rs stopped -g " + l.repository + " -m pyfi.processors.sample -a true -e /orders -n "
+	l.exits(add+"idle", 0, "idle.http.emit_one")
+	for _, name := range []string{"busy", "plugged", "more"} {
+		l.exits(add+name, 0, "has the path /orders too")
+	}
+	l.exits("run busy.http.emit_one 1 --no-wait", 0, "")
+	l.exits("add plug -n p --source plugged.http.do_something --target busy.http.emit_one", 0, "")
+	l.exits("add socket -n mine -q more.http -pn more -t emit_one", 0, "")
+	for _, name := range []string{"busy", "plugged", "more"} {
+		l.exits("delete processor "+name, refused, "--force")
+	}
+	l.exits("delete processor idle", 0, "idle")
+	l.exits("ls queue idle.http", 3, "")
+}
+
+func TestADropKeepsTheSecretsOfRepositories(t *testing.T) {
+	l := newLab(t, 1)
+	l.exits("add secret git", 0, "")
+	l.exits("add secret other", 0, "")
+	l.exits("add repository https://git.example.org/* --secret git", 0, "")
+	l.exits("db drop --yes flow", 0, "secret git stays")
+	l.exits("ls secret git", 0, "git")
+	l.exits("ls secret other", 3, "")
+}
