@@ -129,6 +129,7 @@ var methods = map[string]Rule{
 		return []Need{on(messages.Kind_KIND_SOCKET, m.Socket, readSocket)}
 	}),
 
+	objects + "GetRates":        asks(func(*messages.GetRatesRequest) []Need { return []Need{{Any: []Right{readSocket}}} }),
 	tasks + "SummarizeDead":     {who: filtered},
 	objects + "ListFlows":       {who: filtered},
 	objects + "PreviewSchedule": {who: known},

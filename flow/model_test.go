@@ -181,6 +181,7 @@ func (e *episode) compare() {
 		counts[k.id] = &messages.Stats{Waiting: int64(len(e.oracle.waiting(k)))}
 	}
 	for _, want := range e.oracle.calls {
+		counts[""].Accepted = max(counts[""].Accepted, want.seq)
 		got, ok := flow.GetCall(e.state, want.id, false, e.now)
 		if want.gone {
 			if ok && (e.oracle.call(want.id) == want || e.oracle.call(want.id) == nil) {

@@ -101,7 +101,7 @@ func Count(view kv.View, socketID string) *messages.Stats {
 	if socketID == "" {
 		p := apply.LoadPartition(view)
 		stats := p.Counts.Stats()
-		stats.FeatureLevel = p.Level
+		stats.FeatureLevel, stats.Accepted = p.Level, p.Seq
 		return stats
 	}
 	k, ok := socket.Load(view, socketID, nil)

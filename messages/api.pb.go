@@ -4007,6 +4007,7 @@ type ObjectResponse struct {
 	// Of a processor, in Get and Watch: why it has no slots (no_cpu, node_gone, node_down, node_drained,
 	// scheduler, labels, memory, apart), or update_failed; empty: none of these.
 	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
+	HeldBytes     int64  `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"` // of the arguments of those held calls that are queued, in Get
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4095,6 +4096,13 @@ func (x *ObjectResponse) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *ObjectResponse) GetHeldBytes() int64 {
+	if x != nil {
+		return x.HeldBytes
+	}
+	return 0
 }
 
 type ListRequest struct {
@@ -4866,26 +4874,27 @@ func (x *TopologyResponse) GetTotal() int64 {
 
 // FlowSocket is a socket as it stands in the flow.
 type FlowSocket struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Processor     string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // name
-	Queue         string                 `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`         // name
-	Function      string                 `protobuf:"bytes,5,opt,name=function,proto3" json:"function,omitempty"`
-	Arguments     []string               `protobuf:"bytes,6,rep,name=arguments,proto3" json:"arguments,omitempty"`                   // of its function, in their order
-	Status        string                 `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`                         // of its processor
-	MaxLength     int64                  `protobuf:"varint,8,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"` // calls that its mailbox may hold; 0: no bound
-	Schedule      string                 `protobuf:"bytes,9,opt,name=schedule,proto3" json:"schedule,omitempty"`                     // its cron line, or interval as 5m0s; empty: none runs
-	Figures       *SocketFigures         `protobuf:"bytes,10,opt,name=figures,proto3" json:"figures,omitempty"`                      // absent: its partition gives no answer
-	Oldest        *Explanation           `protobuf:"bytes,11,opt,name=oldest,proto3" json:"oldest,omitempty"`                        // why its oldest call waits, or what its gate misses; absent: nothing waits
-	Inputs        []*GateInput           `protobuf:"bytes,12,rep,name=inputs,proto3" json:"inputs,omitempty"`                        // of its gate, if that holds something: without the arrivals
-	Place         *Point                 `protobuf:"bytes,13,opt,name=place,proto3" json:"place,omitempty"`                          // absent: nobody has placed it in this view
-	Rate          *float64               `protobuf:"fixed64,14,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                    // calls that ended in a second, over the last ten; absent: not asked for, or a node did not tell
-	QueueType     string                 `protobuf:"bytes,15,opt,name=queue_type,json=queueType,proto3" json:"queue_type,omitempty"` // direct, topic or fanout
-	Binding       string                 `protobuf:"bytes,16,opt,name=binding,proto3" json:"binding,omitempty"`                      // what it takes of its queue; empty: its name
-	TakesAny      bool                   `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`   // its function has **kwargs, so a plug may fill any name
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Processor      string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // name
+	Queue          string                 `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`         // name
+	Function       string                 `protobuf:"bytes,5,opt,name=function,proto3" json:"function,omitempty"`
+	Arguments      []string               `protobuf:"bytes,6,rep,name=arguments,proto3" json:"arguments,omitempty"`                                     // of its function, in their order
+	Status         string                 `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`                                           // of its processor
+	MaxLength      int64                  `protobuf:"varint,8,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`                   // calls that its mailbox may hold; 0: no bound
+	Schedule       string                 `protobuf:"bytes,9,opt,name=schedule,proto3" json:"schedule,omitempty"`                                       // its cron line, or interval as 5m0s; empty: none runs
+	Figures        *SocketFigures         `protobuf:"bytes,10,opt,name=figures,proto3" json:"figures,omitempty"`                                        // absent: its partition gives no answer
+	Oldest         *Explanation           `protobuf:"bytes,11,opt,name=oldest,proto3" json:"oldest,omitempty"`                                          // why its oldest call waits, or what its gate misses; absent: nothing waits
+	Inputs         []*GateInput           `protobuf:"bytes,12,rep,name=inputs,proto3" json:"inputs,omitempty"`                                          // of its gate, if that holds something: without the arrivals
+	Place          *Point                 `protobuf:"bytes,13,opt,name=place,proto3" json:"place,omitempty"`                                            // absent: nobody has placed it in this view
+	Rate           *float64               `protobuf:"fixed64,14,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                                      // calls that ended in a second, over the last ten; absent: not asked for, or a node did not tell
+	QueueType      string                 `protobuf:"bytes,15,opt,name=queue_type,json=queueType,proto3" json:"queue_type,omitempty"`                   // direct, topic or fanout
+	Binding        string                 `protobuf:"bytes,16,opt,name=binding,proto3" json:"binding,omitempty"`                                        // what it takes of its queue; empty: its name
+	TakesAny       bool                   `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`                     // its function has **kwargs, so a plug may fill any name
+	MaxLengthBytes int64                  `protobuf:"varint,18,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"` // bytes that its mailbox may hold; 0: no bound
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FlowSocket) Reset() {
@@ -5037,12 +5046,20 @@ func (x *FlowSocket) GetTakesAny() bool {
 	return false
 }
 
+func (x *FlowSocket) GetMaxLengthBytes() int64 {
+	if x != nil {
+		return x.MaxLengthBytes
+	}
+	return 0
+}
+
 type SocketFigures struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Queued        int64                  `protobuf:"varint,1,opt,name=queued,proto3" json:"queued,omitempty"`
 	Running       int64                  `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
-	Ended         int64                  `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`                 // of those that are kept
-	AtGate        int64                  `protobuf:"varint,4,opt,name=at_gate,json=atGate,proto3" json:"at_gate,omitempty"` // messages
+	Ended         int64                  `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`                                // of those that are kept
+	AtGate        int64                  `protobuf:"varint,4,opt,name=at_gate,json=atGate,proto3" json:"at_gate,omitempty"`                // messages
+	QueuedBytes   int64                  `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"` // of the arguments of the queued calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5101,6 +5118,13 @@ func (x *SocketFigures) GetEnded() int64 {
 func (x *SocketFigures) GetAtGate() int64 {
 	if x != nil {
 		return x.AtGate
+	}
+	return 0
+}
+
+func (x *SocketFigures) GetQueuedBytes() int64 {
+	if x != nil {
+		return x.QueuedBytes
 	}
 	return 0
 }
@@ -8231,6 +8255,120 @@ func (x *History) GetRates() *Rates {
 	return nil
 }
 
+type GetRatesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRatesRequest) Reset() {
+	*x = GetRatesRequest{}
+	mi := &file_messages_api_proto_msgTypes[113]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRatesRequest) ProtoMessage() {}
+
+func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[113]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
+func (*GetRatesRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
+}
+
+// NetworkRates compares the partitions' counters with what the answering node read when it was asked
+// before, up to ten seconds ago. The first answer has no rates: ask again after a second.
+type NetworkRates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Accepted      *float64               `protobuf:"fixed64,1,opt,name=accepted,proto3,oneof" json:"accepted,omitempty"` // calls in a second
+	Ended         *float64               `protobuf:"fixed64,2,opt,name=ended,proto3,oneof" json:"ended,omitempty"`       // calls in a second, however they ended
+	Queued        int64                  `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running       int64                  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
+	QueuedBytes   int64                  `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"` // of the arguments of the queued calls
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NetworkRates) Reset() {
+	*x = NetworkRates{}
+	mi := &file_messages_api_proto_msgTypes[114]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NetworkRates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NetworkRates) ProtoMessage() {}
+
+func (x *NetworkRates) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[114]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
+func (*NetworkRates) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
+}
+
+func (x *NetworkRates) GetAccepted() float64 {
+	if x != nil && x.Accepted != nil {
+		return *x.Accepted
+	}
+	return 0
+}
+
+func (x *NetworkRates) GetEnded() float64 {
+	if x != nil && x.Ended != nil {
+		return *x.Ended
+	}
+	return 0
+}
+
+func (x *NetworkRates) GetQueued() int64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *NetworkRates) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *NetworkRates) GetQueuedBytes() int64 {
+	if x != nil {
+		return x.QueuedBytes
+	}
+	return 0
+}
+
 // Minute sums up the calls that ended in a minute.
 type Minute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8247,7 +8385,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8259,7 +8397,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8272,7 +8410,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -8328,13 +8466,14 @@ type ExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Document      string                 `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"` // only what the document of this name made; empty: all
 	Json          bool                   `protobuf:"varint,2,opt,name=json,proto3" json:"json,omitempty"`        // JSON in place of YAML
+	Names         []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`       // only the objects that have one of these names; empty: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8346,7 +8485,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8359,7 +8498,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -8376,6 +8515,13 @@ func (x *ExportRequest) GetJson() bool {
 	return false
 }
 
+func (x *ExportRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 type ExportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -8387,7 +8533,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8399,7 +8545,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8412,7 +8558,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -8448,7 +8594,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8460,7 +8606,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8473,7 +8619,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -8515,7 +8661,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8527,7 +8673,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8540,7 +8686,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -8613,7 +8759,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8625,7 +8771,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8638,7 +8784,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -8698,7 +8844,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8710,7 +8856,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8723,7 +8869,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -8788,7 +8934,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8800,7 +8946,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8813,7 +8959,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -8847,7 +8993,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8859,7 +9005,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8872,7 +9018,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -8900,7 +9046,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8912,7 +9058,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8925,7 +9071,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -8957,7 +9103,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8969,7 +9115,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8982,7 +9128,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 type DescribeResponse struct {
@@ -8994,7 +9140,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9006,7 +9152,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9019,7 +9165,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -9040,7 +9186,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9052,7 +9198,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9065,7 +9211,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *TableInfo) GetName() string {
@@ -9101,7 +9247,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9113,7 +9259,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9126,7 +9272,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -9166,7 +9312,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9178,7 +9324,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9191,7 +9337,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -9212,7 +9358,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9224,7 +9370,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9237,7 +9383,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -9272,7 +9418,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9284,7 +9430,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9297,7 +9443,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -9338,7 +9484,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9350,7 +9496,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9363,7 +9509,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -9430,7 +9576,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9442,7 +9588,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9455,7 +9601,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 type ListFlowsResponse struct {
@@ -9468,7 +9614,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9480,7 +9626,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9493,7 +9639,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -9523,7 +9669,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9535,7 +9681,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9548,7 +9694,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -9596,7 +9742,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9608,7 +9754,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9621,7 +9767,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -9647,7 +9793,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9659,7 +9805,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9672,7 +9818,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -9691,7 +9837,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9703,7 +9849,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9716,7 +9862,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -9738,7 +9884,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9750,7 +9896,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9763,7 +9909,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Commit) GetHash() string {
@@ -9804,7 +9950,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9816,7 +9962,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9829,7 +9975,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -9855,7 +10001,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9867,7 +10013,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9880,7 +10026,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -9900,7 +10046,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9912,7 +10058,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9925,7 +10071,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -9954,7 +10100,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9966,7 +10112,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9979,7 +10125,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -10013,7 +10159,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10025,7 +10171,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10038,7 +10184,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -10058,7 +10204,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10070,7 +10216,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10083,7 +10229,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -10454,7 +10600,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"GetRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
-	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\xa5\x02\n" +
+	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\xc4\x02\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -10463,7 +10609,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04held\x18\x05 \x01(\x03R\x04held\x12)\n" +
 	"\arelated\x18\x06 \x03(\v2\x0f.flow.v1.ObjectR\arelated\x12!\n" +
 	"\x04gate\x18\a \x01(\v2\r.flow.v1.GateR\x04gate\x12\x14\n" +
-	"\x05cause\x18\x14 \x01(\tR\x05cause\"\xa4\x01\n" +
+	"\x05cause\x18\x14 \x01(\tR\x05cause\x12\x1d\n" +
+	"\n" +
+	"held_bytes\x18\x15 \x01(\x03R\theldBytes\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
@@ -10527,7 +10675,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x10TopologyResponse\x12-\n" +
 	"\asockets\x18\x01 \x03(\v2\x13.flow.v1.FlowSocketR\asockets\x12'\n" +
 	"\x05plugs\x18\x02 \x03(\v2\x11.flow.v1.FlowPlugR\x05plugs\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\x03R\x05total\"\x9b\x04\n" +
+	"\x05total\x18\x03 \x01(\x03R\x05total\"\xc5\x04\n" +
 	"\n" +
 	"FlowSocket\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -10549,13 +10697,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"queue_type\x18\x0f \x01(\tR\tqueueType\x12\x18\n" +
 	"\abinding\x18\x10 \x01(\tR\abinding\x12\x1b\n" +
-	"\ttakes_any\x18\x11 \x01(\bR\btakesAnyB\a\n" +
-	"\x05_rate\"p\n" +
+	"\ttakes_any\x18\x11 \x01(\bR\btakesAny\x12(\n" +
+	"\x10max_length_bytes\x18\x12 \x01(\x03R\x0emaxLengthBytesB\a\n" +
+	"\x05_rate\"\x93\x01\n" +
 	"\rSocketFigures\x12\x16\n" +
 	"\x06queued\x18\x01 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\x03R\arunning\x12\x14\n" +
 	"\x05ended\x18\x03 \x01(\x03R\x05ended\x12\x17\n" +
-	"\aat_gate\x18\x04 \x01(\x03R\x06atGate\"~\n" +
+	"\aat_gate\x18\x04 \x01(\x03R\x06atGate\x12!\n" +
+	"\fqueued_bytes\x18\x05 \x01(\x03R\vqueuedBytes\"~\n" +
 	"\bFlowPlug\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -10794,7 +10944,16 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aminutes\x18\x01 \x03(\v2\x0f.flow.v1.MinuteR\aminutes\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
 	"\x06silent\x18\x03 \x03(\tR\x06silent\x12$\n" +
-	"\x05rates\x18\x04 \x01(\v2\x0e.flow.v1.RatesR\x05rates\"\xb0\x01\n" +
+	"\x05rates\x18\x04 \x01(\v2\x0e.flow.v1.RatesR\x05rates\"\x11\n" +
+	"\x0fGetRatesRequest\"\xb6\x01\n" +
+	"\fNetworkRates\x12\x1f\n" +
+	"\baccepted\x18\x01 \x01(\x01H\x00R\baccepted\x88\x01\x01\x12\x19\n" +
+	"\x05ended\x18\x02 \x01(\x01H\x01R\x05ended\x88\x01\x01\x12\x16\n" +
+	"\x06queued\x18\x03 \x01(\x03R\x06queued\x12\x18\n" +
+	"\arunning\x18\x04 \x01(\x03R\arunning\x12!\n" +
+	"\fqueued_bytes\x18\x05 \x01(\x03R\vqueuedBytesB\v\n" +
+	"\t_acceptedB\b\n" +
+	"\x06_ended\"\xb0\x01\n" +
 	"\x06Minute\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bfinished\x18\x02 \x01(\x03R\bfinished\x12\x16\n" +
@@ -10802,10 +10961,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tcancelled\x18\x04 \x01(\x03R\tcancelled\x12\x16\n" +
 	"\x06waited\x18\x05 \x01(\x03R\x06waited\x12\x10\n" +
 	"\x03ran\x18\x06 \x01(\x03R\x03ran\x12\x1a\n" +
-	"\battempts\x18\a \x01(\x03R\battempts\"?\n" +
+	"\battempts\x18\a \x01(\x03R\battempts\"U\n" +
 	"\rExportRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x12\n" +
-	"\x04json\x18\x02 \x01(\bR\x04json\"o\n" +
+	"\x04json\x18\x02 \x01(\bR\x04json\x12\x14\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\"o\n" +
 	"\x0eExportResponse\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12!\n" +
 	"\x04seen\x18\x02 \x03(\v2\r.flow.v1.SeenR\x04seen\x12&\n" +
@@ -10949,7 +11109,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aExplain\x12\x17.flow.v1.ExplainRequest\x1a\x14.flow.v1.Explanation\x123\n" +
 	"\x06Listen\x12\x16.flow.v1.ListenRequest\x1a\x0f.flow.v1.Notice0\x01\x123\n" +
 	"\x04Logs\x12\x14.flow.v1.LogsRequest\x1a\x15.flow.v1.LogsResponse\x125\n" +
-	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x012\x88\t\n" +
+	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x012\xc5\t\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -10965,7 +11125,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"GetNetwork\x12\x1a.flow.v1.GetNetworkRequest\x1a\x14.flow.v1.NetworkInfo\x12B\n" +
 	"\tListSlots\x12\x19.flow.v1.ListSlotsRequest\x1a\x1a.flow.v1.ListSlotsResponse\x12:\n" +
 	"\n" +
-	"GetHistory\x12\x1a.flow.v1.GetHistoryRequest\x1a\x10.flow.v1.History\x12B\n" +
+	"GetHistory\x12\x1a.flow.v1.GetHistoryRequest\x1a\x10.flow.v1.History\x12;\n" +
+	"\bGetRates\x12\x18.flow.v1.GetRatesRequest\x1a\x15.flow.v1.NetworkRates\x12B\n" +
 	"\tListFlows\x12\x19.flow.v1.ListFlowsRequest\x1a\x1a.flow.v1.ListFlowsResponse\x127\n" +
 	"\x05Place\x12\x15.flow.v1.PlaceRequest\x1a\x17.flow.v1.ObjectResponse\x12H\n" +
 	"\vListCommits\x12\x1b.flow.v1.ListCommitsRequest\x1a\x1c.flow.v1.ListCommitsResponse\x12K\n" +
@@ -11018,7 +11179,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 148)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 150)
 var file_messages_api_proto_goTypes = []any{
 	(*GetWorkflowRequest)(nil),     // 0: flow.v1.GetWorkflowRequest
 	(*WorkflowInfo)(nil),           // 1: flow.v1.WorkflowInfo
@@ -11133,63 +11294,65 @@ var file_messages_api_proto_goTypes = []any{
 	(*SlotInfo)(nil),               // 110: flow.v1.SlotInfo
 	(*GetHistoryRequest)(nil),      // 111: flow.v1.GetHistoryRequest
 	(*History)(nil),                // 112: flow.v1.History
-	(*Minute)(nil),                 // 113: flow.v1.Minute
-	(*ExportRequest)(nil),          // 114: flow.v1.ExportRequest
-	(*ExportResponse)(nil),         // 115: flow.v1.ExportResponse
-	(*Seen)(nil),                   // 116: flow.v1.Seen
-	(*ComposeRequest)(nil),         // 117: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),            // 118: flow.v1.ComposePlan
-	(*ComposeChange)(nil),          // 119: flow.v1.ComposeChange
-	(*ComposeValue)(nil),           // 120: flow.v1.ComposeValue
-	(*SelectRequest)(nil),          // 121: flow.v1.SelectRequest
-	(*SelectResponse)(nil),         // 122: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),        // 123: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),       // 124: flow.v1.DescribeResponse
-	(*TableInfo)(nil),              // 125: flow.v1.TableInfo
-	(*ColumnInfo)(nil),             // 126: flow.v1.ColumnInfo
-	(*Rates)(nil),                  // 127: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),   // 128: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),            // 129: flow.v1.DeadSummary
-	(*DeadGroup)(nil),              // 130: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),       // 131: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),      // 132: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),          // 133: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),           // 134: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),     // 135: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),    // 136: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                 // 137: flow.v1.Commit
-	(*ListVersionsRequest)(nil),    // 138: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),   // 139: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil), // 140: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),           // 141: flow.v1.FunctionText
-	(*ViewPlaces)(nil),             // 142: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),              // 143: flow.v1.ViewPlace
-	nil,                            // 144: flow.v1.PartInfo.CountsEntry
-	nil,                            // 145: flow.v1.RunRequest.NamedEntry
-	nil,                            // 146: flow.v1.PatchDeadRequest.SetEntry
-	nil,                            // 147: flow.v1.Rates.SocketsEntry
-	(*ErrorInfo)(nil),              // 148: flow.v1.ErrorInfo
-	(*Arrival)(nil),                // 149: flow.v1.Arrival
-	(*Failure)(nil),                // 150: flow.v1.Failure
-	(*Event)(nil),                  // 151: flow.v1.Event
-	(*Arguments)(nil),              // 152: flow.v1.Arguments
-	(*Awaited)(nil),                // 153: flow.v1.Awaited
-	(*Object)(nil),                 // 154: flow.v1.Object
-	(Kind)(0),                      // 155: flow.v1.Kind
-	(*Processor)(nil),              // 156: flow.v1.Processor
-	(*Function)(nil),               // 157: flow.v1.Function
-	(*Point)(nil),                  // 158: flow.v1.Point
-	(*SinkProgress)(nil),           // 159: flow.v1.SinkProgress
-	(*Audited)(nil),                // 160: flow.v1.Audited
-	(*SocketPlace)(nil),            // 161: flow.v1.SocketPlace
+	(*GetRatesRequest)(nil),        // 113: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),           // 114: flow.v1.NetworkRates
+	(*Minute)(nil),                 // 115: flow.v1.Minute
+	(*ExportRequest)(nil),          // 116: flow.v1.ExportRequest
+	(*ExportResponse)(nil),         // 117: flow.v1.ExportResponse
+	(*Seen)(nil),                   // 118: flow.v1.Seen
+	(*ComposeRequest)(nil),         // 119: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),            // 120: flow.v1.ComposePlan
+	(*ComposeChange)(nil),          // 121: flow.v1.ComposeChange
+	(*ComposeValue)(nil),           // 122: flow.v1.ComposeValue
+	(*SelectRequest)(nil),          // 123: flow.v1.SelectRequest
+	(*SelectResponse)(nil),         // 124: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),        // 125: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),       // 126: flow.v1.DescribeResponse
+	(*TableInfo)(nil),              // 127: flow.v1.TableInfo
+	(*ColumnInfo)(nil),             // 128: flow.v1.ColumnInfo
+	(*Rates)(nil),                  // 129: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),   // 130: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),            // 131: flow.v1.DeadSummary
+	(*DeadGroup)(nil),              // 132: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),       // 133: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),      // 134: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),          // 135: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),           // 136: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),     // 137: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),    // 138: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                 // 139: flow.v1.Commit
+	(*ListVersionsRequest)(nil),    // 140: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),   // 141: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil), // 142: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),           // 143: flow.v1.FunctionText
+	(*ViewPlaces)(nil),             // 144: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),              // 145: flow.v1.ViewPlace
+	nil,                            // 146: flow.v1.PartInfo.CountsEntry
+	nil,                            // 147: flow.v1.RunRequest.NamedEntry
+	nil,                            // 148: flow.v1.PatchDeadRequest.SetEntry
+	nil,                            // 149: flow.v1.Rates.SocketsEntry
+	(*ErrorInfo)(nil),              // 150: flow.v1.ErrorInfo
+	(*Arrival)(nil),                // 151: flow.v1.Arrival
+	(*Failure)(nil),                // 152: flow.v1.Failure
+	(*Event)(nil),                  // 153: flow.v1.Event
+	(*Arguments)(nil),              // 154: flow.v1.Arguments
+	(*Awaited)(nil),                // 155: flow.v1.Awaited
+	(*Object)(nil),                 // 156: flow.v1.Object
+	(Kind)(0),                      // 157: flow.v1.Kind
+	(*Processor)(nil),              // 158: flow.v1.Processor
+	(*Function)(nil),               // 159: flow.v1.Function
+	(*Point)(nil),                  // 160: flow.v1.Point
+	(*SinkProgress)(nil),           // 161: flow.v1.SinkProgress
+	(*Audited)(nil),                // 162: flow.v1.Audited
+	(*SocketPlace)(nil),            // 163: flow.v1.SocketPlace
 }
 var file_messages_api_proto_depIdxs = []int32{
 	29,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	144, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	146, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	5,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	145, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	147, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
 	9,   // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
 	9,   // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	16,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
@@ -11197,59 +11360,59 @@ var file_messages_api_proto_depIdxs = []int32{
 	10,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	17,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	29,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	148, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	150, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	18,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	20,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	149, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	151, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	29,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	9,   // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	28,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	148, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	150, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	151, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	152, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	150, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	152, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	153, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	154, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	9,   // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	153, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	155, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
 	30,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
 	33,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	29,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	146, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	148, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	38,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	148, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	150, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	41,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	148, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	150, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	9,   // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	45,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	29,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
 	9,   // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
 	29,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	154, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	155, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	154, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	155, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	155, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	156, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	157, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	156, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	157, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	157, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	9,   // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	154, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	156, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	9,   // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	154, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	154, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	156, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	156, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	19,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	155, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	157, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	9,   // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	154, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	156, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	9,   // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	156, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	157, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	158, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	159, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	61,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
 	64,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	66,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	65,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
 	71,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	20,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	158, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	154, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	160, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	156, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
 	69,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	159, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	161, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
 	29,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
 	76,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
 	79,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
@@ -11259,30 +11422,30 @@ var file_messages_api_proto_depIdxs = []int32{
 	97,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
 	98,  // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
 	98,  // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	155, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	160, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	157, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	162, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
 	109, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
 	110, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	113, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	127, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
-	116, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	115, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	129, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
+	118, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
 	9,   // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	155, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	116, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	119, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	157, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	118, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	121, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
 	9,   // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	155, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	120, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	125, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	126, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	147, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	130, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	133, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	161, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	137, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	141, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	143, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	158, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	157, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	122, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	127, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	128, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	149, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	132, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	135, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	163, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	139, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	143, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	145, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	160, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
 	10,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
 	10,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
 	12,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
@@ -11296,7 +11459,7 @@ var file_messages_api_proto_depIdxs = []int32{
 	25,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
 	26,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
 	31,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	128, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	130, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
 	34,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
 	35,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
 	36,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
@@ -11319,108 +11482,110 @@ var file_messages_api_proto_depIdxs = []int32{
 	67,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
 	107, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
 	111, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	131, // 135: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	134, // 136: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	135, // 137: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	138, // 138: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	140, // 139: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	80,  // 140: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	82,  // 141: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	83,  // 142: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	84,  // 143: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	85,  // 144: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	86,  // 145: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	88,  // 146: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	90,  // 147: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	92,  // 148: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	93,  // 149: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	103, // 150: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	105, // 151: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	99,  // 152: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	101, // 153: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	95,  // 154: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	6,   // 155: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	7,   // 156: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	7,   // 157: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	8,   // 158: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	0,   // 159: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	10,  // 160: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	3,   // 161: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	121, // 162: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	123, // 163: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	114, // 164: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	117, // 165: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	117, // 166: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	29,  // 167: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	11,  // 168: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	13,  // 169: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	15,  // 170: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	18,  // 171: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	29,  // 172: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	23,  // 173: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	29,  // 174: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	46,  // 175: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	48,  // 176: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	29,  // 177: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	27,  // 178: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	32,  // 179: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	129, // 180: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	33,  // 181: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	33,  // 182: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	37,  // 183: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	40,  // 184: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	43,  // 185: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	71,  // 186: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	73,  // 187: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	75,  // 188: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	78,  // 189: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	53,  // 190: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	53,  // 191: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	53,  // 192: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	53,  // 193: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	55,  // 194: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	53,  // 195: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	53,  // 196: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	58,  // 197: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	60,  // 198: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	63,  // 199: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	68,  // 200: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	108, // 201: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	112, // 202: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	132, // 203: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	53,  // 204: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	136, // 205: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	139, // 206: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	61,  // 207: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	81,  // 208: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	53,  // 209: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	53,  // 210: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	53,  // 211: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	53,  // 212: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	87,  // 213: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	89,  // 214: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	91,  // 215: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	87,  // 216: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	94,  // 217: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	104, // 218: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	106, // 219: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	100, // 220: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	102, // 221: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	96,  // 222: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	11,  // 223: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	29,  // 224: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	29,  // 225: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	29,  // 226: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	1,   // 227: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	1,   // 228: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	4,   // 229: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	122, // 230: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	124, // 231: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	115, // 232: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	118, // 233: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	118, // 234: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	167, // [167:235] is the sub-list for method output_type
-	99,  // [99:167] is the sub-list for method input_type
+	113, // 135: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	133, // 136: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	136, // 137: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	137, // 138: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	140, // 139: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	142, // 140: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	80,  // 141: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	82,  // 142: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	83,  // 143: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	84,  // 144: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	85,  // 145: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	86,  // 146: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	88,  // 147: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	90,  // 148: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	92,  // 149: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	93,  // 150: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	103, // 151: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	105, // 152: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	99,  // 153: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	101, // 154: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	95,  // 155: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	6,   // 156: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	7,   // 157: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	7,   // 158: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	8,   // 159: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	0,   // 160: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	10,  // 161: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	3,   // 162: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	123, // 163: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	125, // 164: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	116, // 165: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	119, // 166: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	119, // 167: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	29,  // 168: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	11,  // 169: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	13,  // 170: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	15,  // 171: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	18,  // 172: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	29,  // 173: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	23,  // 174: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	29,  // 175: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	46,  // 176: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	48,  // 177: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	29,  // 178: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	27,  // 179: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	32,  // 180: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	131, // 181: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	33,  // 182: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	33,  // 183: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	37,  // 184: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	40,  // 185: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	43,  // 186: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	71,  // 187: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	73,  // 188: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	75,  // 189: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	78,  // 190: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	53,  // 191: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	53,  // 192: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	53,  // 193: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	53,  // 194: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	55,  // 195: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	53,  // 196: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	53,  // 197: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	58,  // 198: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	60,  // 199: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	63,  // 200: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	68,  // 201: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	108, // 202: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	112, // 203: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	114, // 204: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	134, // 205: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	53,  // 206: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	138, // 207: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	141, // 208: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	61,  // 209: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	81,  // 210: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	53,  // 211: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	53,  // 212: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	53,  // 213: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	53,  // 214: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	87,  // 215: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	89,  // 216: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	91,  // 217: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	87,  // 218: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	94,  // 219: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	104, // 220: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	106, // 221: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	100, // 222: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	102, // 223: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	96,  // 224: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	11,  // 225: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	29,  // 226: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	29,  // 227: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	29,  // 228: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	1,   // 229: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 230: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	4,   // 231: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	124, // 232: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	126, // 233: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	117, // 234: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	120, // 235: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	120, // 236: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	168, // [168:237] is the sub-list for method output_type
+	99,  // [99:168] is the sub-list for method input_type
 	99,  // [99:99] is the sub-list for extension type_name
 	99,  // [99:99] is the sub-list for extension extendee
 	0,   // [0:99] is the sub-list for field type_name
@@ -11440,13 +11605,14 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[64].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[114].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   148,
+			NumMessages:   150,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

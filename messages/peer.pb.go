@@ -1708,6 +1708,7 @@ type Stats struct {
 	HeldBytes     int64                  `protobuf:"varint,5,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"`
 	Waiting       int64                  `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`                               // messages at the socket's gate
 	FeatureLevel  uint32                 `protobuf:"varint,7,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the partition, not of a socket
+	Accepted      uint64                 `protobuf:"varint,8,opt,name=accepted,proto3" json:"accepted,omitempty"`                             // calls since the partition was made; not of a socket
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1787,6 +1788,13 @@ func (x *Stats) GetWaiting() int64 {
 func (x *Stats) GetFeatureLevel() uint32 {
 	if x != nil {
 		return x.FeatureLevel
+	}
+	return 0
+}
+
+func (x *Stats) GetAccepted() uint64 {
+	if x != nil {
+		return x.Accepted
 	}
 	return 0
 }
@@ -3627,7 +3635,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
 	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\x12\x16\n" +
 	"\x06looked\x18\a \x01(\x03R\x06looked\x12\x18\n" +
-	"\areached\x18\b \x01(\x03R\areached\"\xc3\x01\n" +
+	"\areached\x18\b \x01(\x03R\areached\"\xdf\x01\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x03R\x06queued\x12\x18\n" +
@@ -3636,7 +3644,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"held_bytes\x18\x05 \x01(\x03R\theldBytes\x12\x18\n" +
 	"\awaiting\x18\x06 \x01(\x03R\awaiting\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"8\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\x12\x1a\n" +
+	"\baccepted\x18\b \x01(\x04R\baccepted\"8\n" +
 	"\fAwaitRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\"2\n" +

@@ -91,6 +91,15 @@ func (d *Document) of(name string) *Document {
 	return part
 }
 
+// named gives the objects that have one of some names, whatever their kind.
+func (d *Document) named(names []string) *Document {
+	wanted := map[string]bool{}
+	for _, name := range names {
+		wanted[name] = true
+	}
+	return &Document{Name: d.Name, Objects: slices.DeleteFunc(slices.Clone(d.Objects), func(o *Object) bool { return !wanted[o.Name] })}
+}
+
 // withoutImplied leaves out the queues that a document need not name: a processor's own, with
 // nothing unusual.
 func (d *Document) withoutImplied() *Document {

@@ -62,6 +62,9 @@ func (s *Service) Export(ctx context.Context, request *connect.Request[messages.
 			return messages.Errorf(messages.NotFound, "export", "document "+m.Document, "it has made nothing that there is").
 				WithHint("without a name all is exported that people have made")
 		}
+		if len(m.Names) > 0 {
+			part = part.named(m.Names)
+		}
 		if m.Json {
 			response.Text = part.JSON()
 		} else {

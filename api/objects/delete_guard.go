@@ -19,7 +19,7 @@ func (o *Service) refuseNonEmpty(ctx context.Context, op string, object *message
 	if object.Kind == messages.Kind_KIND_PLUG {
 		return o.refuseStranding(ctx, op, object)
 	}
-	held, err := o.countUnended(ctx, object, true)
+	held, _, err := o.countUnended(ctx, object, true)
 	if err != nil || held == 0 {
 		return err
 	}
@@ -67,9 +67,9 @@ func have(n int64) string {
 	return "have"
 }
 
-// countUnended counts the calls of an object's sockets that wait or run. exactly: with
-// all that was accepted before; else as any replica has it.
-func (o *Service) countUnended(ctx context.Context, object *messages.Object, exactly bool) (total int64, err error) {
+// countUnended counts the calls of an object's sockets that wait or run, and the bytes of the queued ones.
+// exactly: with all that was accepted before; else as any replica has it.
+func (o *Service) countUnended(ctx context.Context, object *messages.Object, exactly bool) (total, bytes int64, err error) {
 	var sockets []*messages.Object
 	err = o.reads.View(ctx, func(view kv.View, _ uint64) error {
 		sockets = socketsOf(view, object)
@@ -77,21 +77,22 @@ func (o *Service) countUnended(ctx context.Context, object *messages.Object, exa
 	})
 	for _, s := range sockets {
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 		group := messages.GroupID(s.GetSocket().GetPartition())
 		query := &messages.QueryRequest{Group: uint32(group), Query: &messages.QueryRequest_Stats{Stats: &messages.StatsQuery{Socket: s.Id}}}
 		if exactly {
 			if query.Index, err = o.cluster.ReadIndex(ctx, group); err != nil {
-				return 0, err
+				return 0, 0, err
 			}
 		}
 		var response *messages.QueryResponse
 		if response, err = o.cluster.Query(ctx, query); err == nil {
 			total += response.GetStats().GetQueued() + response.GetStats().GetRunning() + response.GetStats().GetWaiting()
+			bytes += response.GetStats().GetHeldBytes()
 		}
 	}
-	return total, err
+	return total, bytes, err
 }
 
 // socketsOf gives the sockets that go through an object: itself, a queue's, a

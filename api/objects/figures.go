@@ -58,7 +58,8 @@ func (o *Service) figuresOf(ctx context.Context, socket *messages.Object, to *me
 		return
 	}
 	stats := response.GetStats()
-	to.Figures = &messages.SocketFigures{Queued: stats.GetQueued(), Running: stats.GetRunning(), Ended: stats.GetEnded(), AtGate: stats.GetWaiting()}
+	to.Figures = &messages.SocketFigures{Queued: stats.GetQueued(), Running: stats.GetRunning(), Ended: stats.GetEnded(), AtGate: stats.GetWaiting(),
+		QueuedBytes: stats.GetHeldBytes()}
 	if stats.GetWaiting() > 0 {
 		if gate, err := o.gateAt(ctx, socket, 0); err == nil {
 			for _, in := range gate.GetInputs() {

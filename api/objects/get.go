@@ -36,7 +36,7 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 		o.askSinks(bounded, this, true)
 		response.Object = this[0]
 	}
-	if response.Held, err = o.countUnended(bounded, response.Object, false); err != nil {
+	if response.Held, response.HeldBytes, err = o.countUnended(bounded, response.Object, false); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
 	if response.Gate, err = o.gate(bounded, response.Object); err != nil {

@@ -33,6 +33,7 @@ type Service struct {
 	acks    *outboxAcks
 	guard   *guard.Guard
 	saved   Workflows
+	earlier readings
 }
 
 // Workflows reads those that are saved in processors without code.

@@ -201,7 +201,7 @@ func describeSocket(view kv.View, seen func(*messages.Object) bool, s *messages.
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, spec.GetProcessor())
 	queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, spec.GetQueue())
 	s.Processor, s.Status, s.Queue, s.MaxLength, s.Function = processor.GetName(), processor.GetStatus(), queue.GetName(), queue.GetQueue().GetMaxLength(), spec.GetFunction()
-	s.QueueType, s.Binding = queue.GetQueue().GetQtype(), spec.GetBinding()
+	s.QueueType, s.Binding, s.MaxLengthBytes = queue.GetQueue().GetQtype(), spec.GetBinding(), queue.GetQueue().GetMaxLengthBytes()
 	for _, argument := range model.TaskArguments(view, spec.GetTask()) {
 		s.Arguments = append(s.Arguments, argument.Name)
 		s.TakesAny = s.TakesAny || argument.GetArgument().GetKind() == messages.ArgumentKind_VAR_KEYWORD

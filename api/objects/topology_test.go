@@ -53,6 +53,14 @@ func TestTopologySaysWhatWaitsWhereAndWhy(t *testing.T) {
 	if one.Figures.GetQueued() != 2 || one.Oldest.GetCause() != "starting" || one.Processor != "proc1" || one.Queue != "q" || !slices.Equal(one.Arguments, []string{"one"}) {
 		t.Errorf("calls whose workers start: %v", one)
 	}
+	queue, err := s.Objects.Get(s.Within(), connect.NewRequest(&messages.GetRequest{Kind: messages.Kind_KIND_QUEUE, Name: "q"}))
+	if err != nil || queue.Msg.HeldBytes != 2 || one.Figures.GetQueuedBytes() != 2 {
+		t.Errorf("two arguments of one byte wait: the socket says %v, its queue %v, %v", one.Figures, queue, err)
+	}
+	rates, err := s.Objects.GetRates(s.Within(), connect.NewRequest(&messages.GetRatesRequest{}))
+	if err != nil || rates.Msg.Queued != 2 || rates.Msg.QueuedBytes != 2 || rates.Msg.Accepted != nil {
+		t.Errorf("the first rates: %v, %v", rates, err)
+	}
 	if two.Figures.GetAtGate() != 1 || !slices.Equal(two.Oldest.GetMissing(), []string{"one"}) || len(two.Inputs) != 2 || two.Inputs[1].Waiting != 1 {
 		t.Errorf("a gate that lacks something: %v", two)
 	}

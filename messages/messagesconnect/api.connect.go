@@ -119,6 +119,8 @@ const (
 	ObjectsListSlotsProcedure = "/flow.v1.Objects/ListSlots"
 	// ObjectsGetHistoryProcedure is the fully-qualified name of the Objects's GetHistory RPC.
 	ObjectsGetHistoryProcedure = "/flow.v1.Objects/GetHistory"
+	// ObjectsGetRatesProcedure is the fully-qualified name of the Objects's GetRates RPC.
+	ObjectsGetRatesProcedure = "/flow.v1.Objects/GetRates"
 	// ObjectsListFlowsProcedure is the fully-qualified name of the Objects's ListFlows RPC.
 	ObjectsListFlowsProcedure = "/flow.v1.Objects/ListFlows"
 	// ObjectsPlaceProcedure is the fully-qualified name of the Objects's Place RPC.
@@ -915,6 +917,8 @@ type ObjectsClient interface {
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
 	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
+	// GetRates gives how fast calls are accepted and end, and how many wait and run.
+	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
 	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
 	// Place stores where sockets are drawn in a view. It changes no object and no version.
@@ -1016,6 +1020,12 @@ func NewObjectsClient(httpClient connect.HTTPClient, baseURL string, opts ...con
 			connect.WithSchema(objectsMethods.ByName("GetHistory")),
 			connect.WithClientOptions(opts...),
 		),
+		getRates: connect.NewClient[messages.GetRatesRequest, messages.NetworkRates](
+			httpClient,
+			baseURL+ObjectsGetRatesProcedure,
+			connect.WithSchema(objectsMethods.ByName("GetRates")),
+			connect.WithClientOptions(opts...),
+		),
 		listFlows: connect.NewClient[messages.ListFlowsRequest, messages.ListFlowsResponse](
 			httpClient,
 			baseURL+ObjectsListFlowsProcedure,
@@ -1064,6 +1074,7 @@ type objectsClient struct {
 	getNetwork      *connect.Client[messages.GetNetworkRequest, messages.NetworkInfo]
 	listSlots       *connect.Client[messages.ListSlotsRequest, messages.ListSlotsResponse]
 	getHistory      *connect.Client[messages.GetHistoryRequest, messages.History]
+	getRates        *connect.Client[messages.GetRatesRequest, messages.NetworkRates]
 	listFlows       *connect.Client[messages.ListFlowsRequest, messages.ListFlowsResponse]
 	place           *connect.Client[messages.PlaceRequest, messages.ObjectResponse]
 	listCommits     *connect.Client[messages.ListCommitsRequest, messages.ListCommitsResponse]
@@ -1136,6 +1147,11 @@ func (c *objectsClient) GetHistory(ctx context.Context, req *connect.Request[mes
 	return c.getHistory.CallUnary(ctx, req)
 }
 
+// GetRates calls flow.v1.Objects.GetRates.
+func (c *objectsClient) GetRates(ctx context.Context, req *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error) {
+	return c.getRates.CallUnary(ctx, req)
+}
+
 // ListFlows calls flow.v1.Objects.ListFlows.
 func (c *objectsClient) ListFlows(ctx context.Context, req *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error) {
 	return c.listFlows.CallUnary(ctx, req)
@@ -1190,6 +1206,8 @@ type ObjectsHandler interface {
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
 	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
+	// GetRates gives how fast calls are accepted and end, and how many wait and run.
+	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
 	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
 	// Place stores where sockets are drawn in a view. It changes no object and no version.
@@ -1287,6 +1305,12 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 		connect.WithSchema(objectsMethods.ByName("GetHistory")),
 		connect.WithHandlerOptions(opts...),
 	)
+	objectsGetRatesHandler := connect.NewUnaryHandler(
+		ObjectsGetRatesProcedure,
+		svc.GetRates,
+		connect.WithSchema(objectsMethods.ByName("GetRates")),
+		connect.WithHandlerOptions(opts...),
+	)
 	objectsListFlowsHandler := connect.NewUnaryHandler(
 		ObjectsListFlowsProcedure,
 		svc.ListFlows,
@@ -1345,6 +1369,8 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 			objectsListSlotsHandler.ServeHTTP(w, r)
 		case ObjectsGetHistoryProcedure:
 			objectsGetHistoryHandler.ServeHTTP(w, r)
+		case ObjectsGetRatesProcedure:
+			objectsGetRatesHandler.ServeHTTP(w, r)
 		case ObjectsListFlowsProcedure:
 			objectsListFlowsHandler.ServeHTTP(w, r)
 		case ObjectsPlaceProcedure:
@@ -1414,6 +1440,10 @@ func (UnimplementedObjectsHandler) ListSlots(context.Context, *connect.Request[m
 
 func (UnimplementedObjectsHandler) GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.GetHistory is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.GetRates is not implemented"))
 }
 
 func (UnimplementedObjectsHandler) ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error) {

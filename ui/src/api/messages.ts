@@ -38,6 +38,7 @@ export interface Methods {
   "Objects/GetNetwork": { takes: GetNetworkRequest; gives: NetworkInfo };
   "Objects/ListSlots": { takes: ListSlotsRequest; gives: ListSlotsResponse };
   "Objects/GetHistory": { takes: GetHistoryRequest; gives: History };
+  "Objects/GetRates": { takes: GetRatesRequest; gives: NetworkRates };
   "Objects/ListFlows": { takes: ListFlowsRequest; gives: ListFlowsResponse };
   "Objects/Place": { takes: PlaceRequest; gives: ObjectResponse };
   "Objects/ListCommits": { takes: ListCommitsRequest; gives: ListCommitsResponse };
@@ -896,6 +897,7 @@ export interface ObjectResponse {
   related?: Object[];
   gate?: Gate;
   cause?: string;
+  heldBytes?: string;
 }
 
 export interface Gate {
@@ -1084,6 +1086,7 @@ export interface FlowSocket {
   queueType?: string;
   binding?: string;
   takesAny?: boolean;
+  maxLengthBytes?: string;
 }
 
 export interface SocketFigures {
@@ -1091,6 +1094,7 @@ export interface SocketFigures {
   running?: string;
   ended?: string;
   atGate?: string;
+  queuedBytes?: string;
 }
 
 export interface Point {
@@ -1201,6 +1205,17 @@ export interface Minute {
 
 export interface Rates {
   sockets?: Record<string, number>;
+}
+
+export interface GetRatesRequest {
+}
+
+export interface NetworkRates {
+  accepted?: number;
+  ended?: number;
+  queued?: string;
+  running?: string;
+  queuedBytes?: string;
 }
 
 export interface ListFlowsRequest {
@@ -1522,6 +1537,7 @@ export interface ColumnInfo {
 export interface ExportRequest {
   document?: string;
   json?: boolean;
+  names?: string[];
 }
 
 export interface ExportResponse {
