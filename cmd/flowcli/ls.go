@@ -25,7 +25,8 @@ the same, except that "ls calls" lists calls and "ls call" shows one.`)
 			ls.AddCommand(newLsObjects(c, t))
 		}
 	}
-	ls.AddCommand(newLsCalls(c), newLsCall(c), newLsGates(c), newLsSlots(c), newLsSchedules(c), newLsDead(c), newLsAudit(c), newLsRepositories(c))
+	ls.AddCommand(newLsCalls(c), newLsCall(c), newLsGates(c), newLsSlots(c), newLsSchedules(c), newLsDead(c), newLsAudit(c), newLsRepositories(c),
+		newLsCommits(c), newLsFlows(c))
 	return ls
 }
 
@@ -210,7 +211,7 @@ func (c *cli) showObject(ctx context.Context, t thing, name string) error {
 		return err
 	}
 	if found.Held > 0 {
-		fmt.Fprintf(c.out, "It holds %s\n", counted(found.Held, "call"))
+		fmt.Fprintln(c.out, holdsText(found))
 	}
 	if found.Object.Message != "" {
 		fmt.Fprintf(c.out, "Message\n%s\n", strings.TrimRight(found.Object.Message, "\n"))
@@ -222,6 +223,15 @@ func (c *cli) showObject(ctx context.Context, t thing, name string) error {
 		return err
 	}
 	return c.relatedTables(ctx, found.Related)
+}
+
+// holdsText says what waits and runs at a socket, a queue or a processor.
+func holdsText(found *messages.ObjectResponse) string {
+	text := "It holds " + counted(found.Held, "call")
+	if found.HeldBytes > 0 {
+		text += "; the queued ones have " + bytesText(found.HeldBytes)
+	}
+	return text
 }
 
 // relatedTables draws what belongs to an object, a table for each class.
@@ -247,6 +257,7 @@ func shownDocument(found *messages.ObjectResponse) document.Object {
 	}
 	d := append(objectDocument(found.Object),
 		document.Member{Name: "held", Value: found.Held},
+		document.Member{Name: "held_bytes", Value: found.HeldBytes},
 		document.Member{Name: "related", Value: related})
 	if found.Gate != nil {
 		d = append(d, document.Member{Name: "gate", Value: gateDocument(found.Gate)})

@@ -51,7 +51,7 @@ refused then.`,
 		},
 	}
 	argv.Word(show)
-	show.AddCommand(newPause(c), newResume(c), newRotate(c))
+	show.AddCommand(newPause(c), newResume(c), newRotate(c), newRates(c))
 	return show
 }
 

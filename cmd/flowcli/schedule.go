@@ -16,12 +16,13 @@ import (
 
 // newSchedule is the verb that pauses schedules and lets them go on.
 func newSchedule(c *cli) *cobra.Command {
-	return verbOf("schedule", "Pause schedules, or let them go on",
+	return verbOf("schedule", "Pause schedules, let them go on, or try a cron line",
 		`Pause the schedule of a socket, or let it go on. Ticks of the time in which it was
 paused are not made up for. "add socket" and "update socket" set schedules, "ls
 schedules" shows them.`,
 		newSchedulePause(c, "pause", "Pause the schedule of a socket", true),
-		newSchedulePause(c, "resume", "Let a paused schedule go on", false))
+		newSchedulePause(c, "resume", "Let a paused schedule go on", false),
+		newSchedulePreview(c))
 }
 
 func newSchedulePause(c *cli, action, short string, paused bool) *cobra.Command {

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+func newLsFlows(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "flows",
+		Short: "List the groups of sockets that plugs connect, the worst first",
+		Long: `List the groups of sockets that plugs connect, the worst first. Each is named for
+its first socket. One is in trouble if a socket of it is full, is held back, or has
+dead letters.`,
+		Example: "flowcli ls flows",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			net, err := c.connectToLook()
+			if err != nil {
+				return err
+			}
+			found, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.ListFlows, &messages.ListFlowsRequest{})
+			if err != nil {
+				return err
+			}
+			if more := found.Total - int64(len(found.Flows)); more > 0 {
+				c.notef("left out: %s that fare better", counted(more, "flow"))
+			}
+			var rows [][]string
+			list := []document.Object{}
+			for _, f := range found.Flows {
+				state := "well"
+				if f.Stuck {
+					state = "in trouble"
+				}
+				rows = append(rows, []string{f.Name, fmt.Sprint(f.Sockets), fmt.Sprint(f.Waiting), fmt.Sprint(f.Failed), state})
+				list = append(list, messageDocument(f.ProtoReflect()))
+			}
+			if c.structured() {
+				return c.writeList(list, document.Object{{Name: "flows", Value: list}})
+			}
+			return c.table([]string{"Flow", "Sockets", "Waiting", "Failed", "State"}, rows)
+		},
+	}
+}

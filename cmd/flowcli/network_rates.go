@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+func newRates(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rates",
+		Short: "Show how fast calls are accepted and end",
+		Long: `Show how many calls are accepted and end in a second, and how many wait and run.
+The rates are means of up to ten seconds. If nobody has asked the node in that
+time, this takes a second, and they are those of that second.`,
+		Example: "flowcli network rates\nwatch flowcli network rates",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			rates, err := c.askRates(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if c.structured() {
+				return c.write(document.Object{{Name: "accepted", Value: rates.Accepted}, {Name: "ended", Value: rates.Ended},
+					{Name: "running", Value: rates.Running}, {Name: "queued", Value: rates.Queued}, {Name: "queued_bytes", Value: rates.QueuedBytes}})
+			}
+			return c.table([]string{"Accepted", "Ended", "Running", "Queued", "Size of queued"}, [][]string{{
+				rateText(rates.Accepted), rateText(rates.Ended), strconv.FormatInt(rates.Running, 10), strconv.FormatInt(rates.Queued, 10), bytesText(rates.QueuedBytes)}})
+		},
+	}
+}
+
+// askRates asks a second time if the node has no earlier reading to compare with.
+func (c *cli) askRates(ctx context.Context) (*messages.NetworkRates, error) {
+	net, err := c.connectToLook()
+	if err != nil {
+		return nil, err
+	}
+	rates, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.GetRates, &messages.GetRatesRequest{})
+	if err != nil || rates.Accepted != nil {
+		return rates, err
+	}
+	select {
+	case <-time.After(time.Second):
+		return client.Ask(ctx, net, messagesconnect.ObjectsClient.GetRates, &messages.GetRatesRequest{})
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+func rateText(rate *float64) string {
+	if rate == nil {
+		return "unknown"
+	}
+	return strconv.FormatFloat(*rate, 'f', 1, 64) + "/s"
+}

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+func newSchedulePreview(c *cli) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "preview CRON",
+		Short:   "Show the next five ticks of a cron line; nothing is changed",
+		Example: `flowcli schedule preview "30 6 * * 1-5" --timezone Europe/Berlin`,
+	}
+	zone := cmd.Flags().String("timezone", "", "in which the line is read, as Europe/Berlin; default: UTC")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it takes one cron line, and got %s", counted(int64(len(args)), "word")).
+				WithHint("put the line in quotes, or the shell splits it and reads its stars: %s", cmd.Example)
+		}
+		net, err := c.connectToLook()
+		if err != nil {
+			return err
+		}
+		s, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.PreviewSchedule, &messages.PreviewScheduleRequest{Cron: args[0], Timezone: *zone})
+		if err != nil {
+			return err
+		}
+		var rows [][]string
+		ticks := []document.Object{}
+		for _, at := range s.Next {
+			there := inZone(at, *zone)
+			rows = append(rows, []string{there, clock(at)})
+			ticks = append(ticks, document.Object{{Name: "time", Value: clock(at)}, {Name: "local", Value: there}})
+		}
+		if c.structured() {
+			return c.writeList(ticks, document.Object{{Name: "ticks", Value: ticks}})
+		}
+		return c.table([]string{"In its zone", "Time"}, rows)
+	}
+	return cmd
+}
+
+// inZone writes a tick as the clocks of a zone show it, with the day of the week that a cron line may name.
+func inZone(micros int64, zone string) string {
+	place, err := time.LoadLocation(zone)
+	if err != nil {
+		return fmt.Sprintf("this machine does not know %s", zone)
+	}
+	return time.UnixMicro(micros).In(place).Format("Mon 2006-01-02 15:04:05 MST")
+}
