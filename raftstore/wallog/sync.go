@@ -7,4 +7,4 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-func files() types.VFS { return fs.New() }
+func files() types.VFS { return zeroing{fs.New()} }
