@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -28,12 +29,18 @@ const (
 type http2Conn struct {
 	http1Conn
 	ahead *bufio.Reader
+	out   io.Writer
 	rest  int         // bytes of the frame that is being read; at first of the preface
 	leave atomic.Bool // goAway is to be read next
 }
 
 func newHTTP2Conn(h http1Conn) *http2Conn {
-	g := &http2Conn{http1Conn: h, rest: len(preface)}
+	g := &http2Conn{http1Conn: h, out: h.Conn, rest: len(preface)}
+	// net/http writes each frame on a new goroutine (h2_bundle.go, startFrameWrite), whose first
+	// stack is just enough for the socket. Through wrappers it is copied for every frame.
+	if wrapper, ok := h.Conn.(interface{ Writer() io.Writer }); ok {
+		g.out = wrapper.Writer()
+	}
 	g.ahead = bufio.NewReaderSize(&g.http1Conn, readTogether)
 	g.end = g.takeLeave
 	return g
@@ -86,7 +93,8 @@ func (g *http2Conn) read(b []byte) (int, error) {
 // Write closes the connection once net/http has taken leave, if no request came meanwhile:
 // it would wait for a second.
 func (g *http2Conn) Write(b []byte) (int, error) {
-	n, err := g.http1Conn.Write(b)
+	runtime.Gosched() // as http1Conn.Write does
+	n, err := g.out.Write(b)
 	if g.idle.Load() == leaving && bytes.HasPrefix(b[max(0, len(b)-len(goAway)):], []byte(goAway[:frameHead])) {
 		_ = g.Close()
 	}

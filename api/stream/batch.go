@@ -56,7 +56,12 @@ func (in *incoming) together(ctx context.Context, from *admission.Client, all []
 			groups[to].add(m, e)
 		}
 	}
+	left := len(groups)
 	for _, g := range groups {
+		if left--; left == 0 { // the usual one: a new goroutine would have to grow its stack first
+			in.run(ctx, from, g, byItself)
+			break
+		}
 		rest.Go(func() { in.run(ctx, from, g, byItself) })
 	}
 }

@@ -3,6 +3,7 @@ package trust
 import (
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -98,6 +99,14 @@ func (e *either) Write(b []byte) (int, error) {
 		return secure.Write(b)
 	}
 	return e.Conn.Write(b)
+}
+
+// Writer gives what Write passes on to. It is valid once something has been read.
+func (e *either) Writer() io.Writer {
+	if secure := e.secure.Load(); secure != nil {
+		return secure
+	}
+	return e.Conn
 }
 
 func (e *either) Close() error {
