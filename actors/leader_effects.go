@@ -38,17 +38,23 @@ type outgoing struct {
 // slot or one cursor goes there together.
 func (l *leader) carryOut(c actor.Context, effects ...proto.Message) {
 	var out outgoing
+	var last *messages.Start // most leases go to the slot of the one before
+	var slot *actor.PID
+	now := time.Now()
 	for _, effect := range effects {
 		switch e := effect.(type) {
 		case *messages.Start:
-			if _, known := l.sessions.deadlines[e.Session]; !known {
-				l.sessions.watch(e.Session, time.Now())
-				l.armSessions(c)
+			if last == nil || e.Slot != last.Slot || e.Session != last.Session {
+				if _, known := l.sessions.deadlines[e.Session]; !known {
+					l.sessions.watch(e.Session, now)
+					l.armSessions(c)
+				}
+				last, slot = e, l.slots.of(e.Session, e.Slot)
 			}
 			// Slots get their leases from here, and so in order, whichever sockets
 			// they are of. The cursor sees to it that they arrive.
-			out.lease(c, l.slots.of(e.Session, e.Slot), e)
-			l.recent[messages.CallIDFrom(e.Call)] = &sentStart{e, time.Now()}
+			out.lease(c, slot, e)
+			l.recent[messages.CallIDFrom(e.Call)] = &sentStart{e, now}
 		case *messages.Ended:
 			id := messages.CallIDFrom(e.Call.Id)
 			if l.recent[id] == nil && l.cursors[e.Call.Socket] != nil {
@@ -61,7 +67,7 @@ func (l *leader) carryOut(c actor.Context, effects ...proto.Message) {
 			l.armSchedules(c)
 		case *messages.Abort:
 			l.send(c, &out) // the lease that it ends may be among them
-			l.aborts[attempt{messages.CallIDFrom(e.Call), e.Attempt}] = &pendingAbort{e, time.Now()}
+			l.aborts[attempt{messages.CallIDFrom(e.Call), e.Attempt}] = &pendingAbort{e, now}
 			c.Send(l.slots.of(e.Session, e.Slot), e)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/go-git/go-git/v5/plumbing/object"
 
@@ -42,10 +43,12 @@ func (m module) byFile() string {
 	return ""
 }
 
+// These are compiled when they are needed: all letters take half a megabyte, and each worker's
+// watchdog is this program, too.
 var (
-	dotted = regexp.MustCompile(`^[\pL_][\pL\pN_]*(\.[\pL_][\pL\pN_]*)*$`)
+	dotted = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL_][\pL\pN_]*(\.[\pL_][\pL\pN_]*)*$`) })
 	// Other languages than Python have names with dashes, too.
-	dashed = regexp.MustCompile(`^[\pL_][\pL\pN_-]*(\.[\pL_][\pL\pN_-]*)*$`)
+	dashed = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL_][\pL\pN_-]*(\.[\pL_][\pL\pN_-]*)*$`) })
 )
 
 // findModule finds a processor's module in a tree: at its path, when that is
@@ -56,7 +59,7 @@ func findModule(tree *object.Tree, p *messages.Processor) (module, error) {
 	if name == "" && file == "" {
 		return module{}, messages.Errorf(messages.Invalid, "find module", "", "no module was given").WithHint("name one, like pyfi.processors.sample")
 	}
-	if name != "" && !dashed.MatchString(name) {
+	if name != "" && !dashed().MatchString(name) {
 		return module{}, messages.Errorf(messages.Invalid, "find module", name, "it is not the dotted name of a module").WithHint("it looks like pyfi.processors.sample")
 	}
 	if file != "" {
@@ -100,7 +103,7 @@ func atPath(tree *object.Tree, name, file string) (module, error) {
 	}
 	stem, language := stemOf(file)
 	if name == "" {
-		if name = strings.ReplaceAll(stem, "/", "."); !dotted.MatchString(name) {
+		if name = strings.ReplaceAll(stem, "/", "."); !dotted().MatchString(name) {
 			name = regexp.MustCompile(`[^\pL\pN_]`).ReplaceAllString(path.Base(stem), "_")
 		}
 	}

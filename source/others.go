@@ -91,7 +91,7 @@ func executables(tree *object.Tree, folder string) map[string]string {
 	programs := map[string]string{}
 	for _, e := range below.Entries {
 		name := strings.ReplaceAll(strings.TrimSuffix(e.Name, path.Ext(e.Name)), "-", "_")
-		if e.Mode == filemode.Executable && dotted.MatchString(name) && !strings.HasPrefix(name, "_") && programs[name] == "" {
+		if e.Mode == filemode.Executable && dotted().MatchString(name) && !strings.HasPrefix(name, "_") && programs[name] == "" {
 			programs[name] = path.Join(folder, e.Name)
 		}
 	}
