@@ -42,9 +42,9 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-var word = regexp.MustCompile("(?m)^\\| [^|]+ \\| [^|]+ \\| ([^|]+) \\| `([a-z]+)\\.([A-Z]\\w+)` \\| `([^`]+_test\\.go)` \\|$")
+var word = regexp.MustCompile("(?m)^\\| [^|]+ \\| [^|]+ \\| ([^|]+) \\| `[a-z]+\\.([A-Z]\\w+)` in `([^`]+)` \\| `([^`]+_test\\.go)` \\|$")
 
-// TestConceptsAreWhereThePageSays: the folder of each word, its main type, and its test.
+// TestConceptsAreWhereThePageSays: the folder of each word, its main type in its file, and its test.
 func TestConceptsAreWhereThePageSays(t *testing.T) {
 	text, err := os.ReadFile("docs/concepts.md")
 	if err != nil {
@@ -63,16 +63,14 @@ func TestConceptsAreWhereThePageSays(t *testing.T) {
 		if _, err := os.Stat(w[4]); err != nil {
 			t.Errorf("test %s is not there", w[4])
 		}
-		if !declared(t, w[2], w[3]) {
-			t.Errorf("there is no %s.%s", w[2], w[3])
+		if !declared(w[3], w[2]) {
+			t.Errorf("%s does not declare %s", w[3], w[2])
 		}
 	}
 }
 
-// declared says whether a package of a name declares a type or constant.
-func declared(t *testing.T, pkg, name string) bool {
-	t.Helper()
-	pattern := `^((type|const) )?\s*` + name + `(\[.*\])? +(=|[a-z\[])`
-	out, err := exec.Command("git", "grep", "-lE", pattern, "--", "*/"+pkg+"/*.go", pkg+"/*.go").Output()
-	return err == nil && len(out) > 0
+// declared says whether a file of Go or protobuf declares a type or constant.
+func declared(file, name string) bool {
+	text, err := os.ReadFile(file)
+	return err == nil && regexp.MustCompile(`(?m)^((type|const|message) |\t)`+name+`\b`).Match(text)
 }
