@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import datetime
 import json
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Set, ValuesView
 from decimal import Decimal
 from enum import Enum
 from pathlib import PurePath
@@ -24,19 +24,44 @@ def _without_json(value: Any) -> Any:
     if dataclasses.is_dataclass(type(value)):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     if isinstance(value, (datetime.date, datetime.time)):
-        return value.isoformat()
+        return value.isoformat() if value == value else None  # pandas' NaT is a datetime that is not itself
     if isinstance(value, datetime.timedelta):
         return value.total_seconds()
     if isinstance(value, (Decimal, UUID, PurePath)):
         return str(value)
     if isinstance(value, Enum):
         return value.value
+    if type(value).__module__.partition(".")[0] in ("numpy", "pandas") and (data := _data(value)) is not value:
+        return data
     advice = ""
-    if isinstance(value, (Iterator, Set)):
+    if isinstance(value, (bytes, bytearray)):
+        advice = "; its decode() can be sent, or base64 of it"
+    elif isinstance(value, (Iterator, Set, ValuesView, range)):
         advice = "; list(…) of it can be sent"
     elif isinstance(value, Result):
         advice = "; its get() can be sent, and a pipeline hands it on by itself"
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable{advice}")
+
+
+def _data(value: Any) -> Any:
+    """What numpy and pandas have, as workers write it (flow_runner/results.py); the value itself if it is none of that."""
+    kind = type(value).__name__
+    if kind == "DataFrame":
+        names = [str(name) for name in value.columns]
+        if len(set(names)) < len(names):
+            raise TypeError("a table has two columns of the same name")
+        return [dict(zip(names, row)) for row in zip(*(_data(value.iloc[:, i]) for i in range(len(names))))]
+    if kind == "Series":
+        return [None if isinstance(cell, float) and cell != cell else cell for cell in value.tolist()]
+    if kind == "NAType":
+        return None
+    if kind == "datetime64":
+        return str(value) if value == value else None
+    if kind == "timedelta64":
+        return float(value / type(value)(1, "s")) if value == value else None
+    if kind == "ndarray" and value.dtype.kind in "mM":  # tolist() would give nanoseconds
+        return list(value)
+    return value.tolist() if hasattr(value, "tolist") else value
 
 
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_without_json)
@@ -45,7 +70,13 @@ _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(","
 def encode(value: Any, what: str = "the argument") -> str:
     """The JSON text of a value. What has none is refused, by its type."""
     try:
-        return _encoder.encode(value)
+        text = _encoder.encode(value)
+        if not text.isascii():
+            text.encode()
+        return text
+    except UnicodeEncodeError as error:  # as errors="surrogateescape" and os.listdir() give them
+        near = error.object[max(0, error.start - 20) : error.end + 20]
+        raise Refused(f"{what} has bytes that are no text, near {near!a}: read it with the encoding that it has, such as encoding='latin-1'") from None
     except (TypeError, ValueError, RecursionError) as error:
         raise Refused(f"{what} cannot be sent as JSON: {error}") from None
 

@@ -77,7 +77,7 @@ class Call:
         variables = self._known or os.environ
         self.id: str = variables.get("FLOW_CALL", "")
         if not self.id:
-            raise Refused("this_call() is for functions that run in the network: no call runs in this process")
+            raise Refused("this_call() is for functions that run in the network: no call runs in this process; a test calls Socket(function) within testing.local(module)")
         self.tracking, self.socket = variables["FLOW_TRACKING"], variables["FLOW_SOCKET"]
         self.attempt = int(variables["FLOW_ATTEMPT"])
         self.traceparent = variables.get("TRACEPARENT", "")  # its place in a trace, as W3C writes it; empty: it is not traced

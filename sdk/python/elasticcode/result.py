@@ -9,7 +9,7 @@ import time
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, cast
 
-from . import _notebook, _time, _values, _wire
+from . import _guesses, _notebook, _time, _values, _wire
 from ._members import Members
 from .errors import FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
@@ -294,6 +294,13 @@ class Result(Generic[R]):
                     place = f"[{step['path']}] " if step.get("path") else ""
                     texts += [place + line + "\n" for line in _printed(self._ask("Tasks/Logs", {"id": step["call"]})).splitlines()]
         return "".join(texts)
+
+    if not TYPE_CHECKING:
+        __getattr__ = _guesses.missing(_guesses.OF_RESULTS)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Its id names it in any process."""
+        return Result, (self.id,)
 
     def _repr_html_(self) -> str:
         self._durable.wait(1.0)  # a cell that ends with submit() is shown before its call is durable

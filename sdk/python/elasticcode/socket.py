@@ -8,7 +8,7 @@ import queue
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
-from . import _batch, _values, _wire
+from . import _batch, _guesses, _values, _wire
 from .errors import Refused
 from .result import Result
 from .tree import Sockets, Tree, elements_of
@@ -170,6 +170,9 @@ class Socket(Sockets, Generic[P, R]):
         if errors is not None:
             fields["errors"] = errors
         return Tree(fields)
+
+    if not TYPE_CHECKING:
+        __getattr__ = _guesses.missing(_guesses.OF_SOCKETS)
 
     def __repr__(self) -> str:
         return f"Socket({self.name!r})"

@@ -1,7 +1,7 @@
 """Tests without a network: functions and workflows run in this process, by the same rules.
 
-    with testing.local({"files.clean": clean, "files.merge": merge}):
-        assert tidy(["a.csv"]).get() == …
+    with testing.local(files):
+        assert tidy.run(["a.csv"]) == …
 
 Values pass through JSON both ways, as between machines. A step that fails is not tried again, sleeping takes no time, and
 events are answered by the argument events: {"approved": True, "paid": testing.Refusal("too late")}.
@@ -16,9 +16,11 @@ import contextlib
 import inspect
 import json
 import traceback
-from collections.abc import Iterator, Mapping
-from contextvars import ContextVar
-from typing import Any, Callable
+from collections.abc import Coroutine, Iterable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextvars import ContextVar, copy_context
+from types import ModuleType
+from typing import Any, Callable, Union
 
 from . import _values, _wire
 from ._node import Node, node
@@ -30,6 +32,8 @@ __all__ = ["Local", "Node", "Refusal", "local", "node"]
 
 _NOTHING: Any = object()  # nothing comes in: not even null
 _TOLD = 10  # failed members that the error of a list names
+
+_Functions = Union[ModuleType, Callable[..., Any], Mapping[str, Callable[..., Any]]]
 
 
 class Refusal(str):
@@ -98,7 +102,7 @@ class Local(_wire.Here):
         try:
             value = self.functions[socket](*args, **named)
             if inspect.iscoroutine(value):
-                value = asyncio.run(value)
+                value = _to_its_end(value)
             text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
         except Exception as error:
             raise _Failed(_name(type(error)), str(error), path, error) from None
@@ -203,6 +207,32 @@ def _result_unless(followed: bool) -> Iterator[None]:
         raise
 
 
+def _to_its_end(coroutine: Coroutine[Any, Any, Any]) -> Any:
+    """A thread has one event loop at most, and that of an async caller is busy with this very call."""
+    try:
+        busy = bool(asyncio.get_running_loop())
+    except RuntimeError:
+        busy = False
+    if not busy:
+        return asyncio.run(coroutine)
+    with ThreadPoolExecutor(1) as beside:
+        return beside.submit(copy_context().run, asyncio.run, coroutine).result()
+
+
+def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[..., Any]]:
+    """Functions under the names that `flowcli spawn` gives their sockets."""
+    if isinstance(given, Mapping):
+        return dict(given)
+    if isinstance(given, ModuleType):
+        own = {name: f for name, f in vars(given).items() if callable(f) and not isinstance(f, type) and getattr(f, "__module__", "") == given.__name__}
+        return {f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}
+    if isinstance(given, (list, tuple)):
+        return {name: f for each in given for name, f in _by_socket(each).items()}
+    if inspect.isfunction(given):
+        return {f"{given.__module__}.{given.__qualname__}": given}
+    raise Refused(f"testing.local takes a module that was imported, a function, a dict of names and functions, or a list of these; not {given!r}")
+
+
 def _arguments(request: Mapping[str, Any]) -> tuple[list[Any], dict[str, Any]]:
     if "positional" in request:
         return [_values.decode(v) for v in request["positional"]], {n: _values.decode(v) for n, v in request["named"].items()}
@@ -229,9 +259,12 @@ def _kind(value: Any) -> str:
 
 
 @contextlib.contextmanager
-def local(functions: Mapping[str, Callable[..., Any]], events: Mapping[str, Any] | None = None) -> Iterator[Local]:
-    """Runs what is sent within it in this process, with these functions behind the sockets, and these answers to events."""
-    here = Local(functions, events or {})
+def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any] | None = None) -> Iterator[Local]:
+    """Runs what is sent within it in this process, with these functions behind the sockets, and these answers to events.
+
+    functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which later ones count.
+    """
+    here = Local(_by_socket(functions), events or {})
     before = _wire.use(here)
     try:
         yield here

@@ -8,11 +8,13 @@ its result is the list of theirs in declared order.
 from __future__ import annotations
 
 import inspect
+import os
+import re
 import warnings
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, Generic, TypeVar
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from . import _batch, _values
+from . import _batch, _guesses, _values
 from .errors import Refused
 from .result import Result
 
@@ -37,6 +39,12 @@ def document(part: Part) -> dict[str, Any]:
         raise Refused(f"{part!r} has been sent already; a part of a workflow is written socket.step(…)")
     if isinstance(getattr(part, "__self__", None), (Sockets, Tree)):
         raise Refused(f"{part.__name__} of {part.__self__!r} lacks its parentheses: a part of a workflow is written socket.step(…) or socket.map(…)")
+    if inspect.isfunction(part) and part.__module__ == __name__:
+        raise Refused(f"{part.__name__} lacks its parentheses: a part of a workflow is written {part.__name__}(…)")
+    if inspect.isfunction(part) and "<" in part.__qualname__:
+        raise Refused(f"{part.__qualname__} lives in this process alone; the network runs functions at the top of a module in a repository")
+    if isinstance(part, str) and re.fullmatch(r"[^\W\d][\w-]*(\.[^\W\d][\w-]*)+", part):
+        raise Refused(f"{part!r} is a text, no part of a workflow: write Socket({part!r}); a call in it is written socket.step(…), not socket(…)")
     if inspect.isfunction(part):
         raise Refused(f"{part.__name__} is a function of this process, no part of a workflow: write Socket({part.__name__})")
     raise Refused(f"{part!r} is a value, no part of a workflow: a call in it is written socket.step(…), not socket(…)")
@@ -46,7 +54,17 @@ def elements_of(over: Iterable[Any]) -> Iterator[Any]:
     """What a map or a stream goes through. A text is more often a file's name or content than meant as its characters."""
     if isinstance(over, str):
         warnings.warn("each character of this text becomes a call: give a list, such as text.splitlines(), or list(text) if that is meant", stacklevel=3)
+    if isinstance(over, os.PathLike):
+        raise Refused(f"{over!r} is the name of a file, and no list: for its lines give path.read_text('utf-8-sig').splitlines()")
+    if type(over).__name__ == "DataFrame":  # which gives the names of its columns
+        over = _values.decode(_values.encode(over, "the table"))
     return iter(over)
+
+
+def _documents(parts: Iterable[Part]) -> list[dict[str, Any]]:
+    if isinstance(parts, (Sockets, Tree, Mapping, str)):
+        raise Refused(f"the parts of a workflow stand in a list, [first, second], and {parts!r} is none")
+    return [document(part) for part in parts]
 
 
 class Tree(Generic[R]):
@@ -94,6 +112,9 @@ class Tree(Generic[R]):
     def __iter__(self) -> Iterator[Any]:
         raise TypeError("this workflow has not been sent: iterate over tree.submit()")
 
+    if not TYPE_CHECKING:
+        __getattr__ = _guesses.missing(_guesses.OF_TREES)
+
     def __repr__(self) -> str:
         text = repr(self.document)
         return f"<Tree, not sent: {text if len(text) <= 200 else text[:199] + '…'}>"
@@ -116,7 +137,7 @@ def _of_list(concurrency: int | None, errors: str | None) -> dict[str, Any]:
 
 def pipeline(parts: Sequence[Part], *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[Any]:
     """Gives each part the result of the one before. or_else does its work if it fails; on_error is told of a failure."""
-    return Tree({"pipeline": [document(p) for p in parts], **_options(name, timeout, or_else, on_error)})
+    return Tree({"pipeline": _documents(parts), **_options(name, timeout, or_else, on_error)})
 
 
 def parallel(
@@ -130,7 +151,7 @@ def parallel(
     on_error: Part | None = None,
 ) -> Tree[list[Any]]:
     """Does all members at once. errors is stop (the first failure fails the list), finish or collect."""
-    return Tree({"parallel": [document(m) for m in members], **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})
+    return Tree({"parallel": _documents(members), **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})
 
 
 def funnel(
@@ -145,7 +166,7 @@ def funnel(
     on_error: Part | None = None,
 ) -> Tree[Any]:
     """Does all members at once, and gives the list of their results to the target."""
-    fields: dict[str, Any] = {"funnel": [document(m) for m in members], **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)}
+    fields: dict[str, Any] = {"funnel": _documents(members), **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)}
     if target is not None:
         fields["target"] = document(target)
     return Tree(fields)

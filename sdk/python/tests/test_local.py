@@ -249,6 +249,54 @@ class Mistakes(unittest.TestCase):
         self.assertRaisesRegex(Refused, r"Socket\(add_two\)", pipeline, [sample.add_two])
         self.assertRaisesRegex(Refused, "lacks its parentheses", pipeline, [Socket("a.b").step])
 
+    def test_what_is_no_part_says_what_to_write(self) -> None:
+        self.assertRaisesRegex(Refused, r"write Socket\('a.b'\)", pipeline, ["a.b"])
+        self.assertRaisesRegex(Refused, "is a value", pipeline, ["hello there"])
+        self.assertRaisesRegex(Refused, "top of a module", pipeline, [lambda x: x])
+        self.assertRaisesRegex(Refused, r"written parallel\(…\)", pipeline, [parallel])
+        for build in (pipeline, parallel, funnel):
+            for parts in (Socket("a.b"), Socket("a.b").step(), {"a": Socket("a.b")}):
+                self.assertRaisesRegex(Refused, "stand in a list", build, parts)
+        self.assertRaisesRegex(Refused, "splitlines", Socket("a.b").map, Path("names.txt"))
+
+    def test_words_of_other_libraries_lead_to_ours(self) -> None:
+        for thing, guess, ours in ((Socket("a.b"), "delay", "submit"), (pipeline([]), "get", "run"), (Result("1"), "ready", "done")):
+            self.assertRaisesRegex(AttributeError, rf"'{guess}'; .*{ours}\(", getattr, thing, guess)
+            self.assertRaisesRegex(AttributeError, "'other'$", getattr, thing, "other")
+
+    def test_text_that_was_read_in_the_wrong_encoding_is_named(self) -> None:
+        with testing.local(FUNCTIONS):
+            self.assertRaisesRegex(Refused, r"J\\udcf6rg.*latin-1", Socket("emit_one"), b"J\xf6rg".decode(errors="surrogateescape"))
+
+    def test_result_is_pickled_by_its_id(self) -> None:
+        self.assertEqual(pickle.loads(pickle.dumps(Result("17"))).id, "17")
+
+    def test_local_takes_modules_and_functions(self) -> None:
+        add = Socket(sample.add_two)
+        for given, value in ((sample, 5), (sample.add_two, 5), ([sample, {add.name: lambda one, two: 0}], 0)):
+            with testing.local(given):
+                self.assertEqual(add(2, 3), value)
+        with self.assertRaisesRegex(Refused, "a module that was imported"), testing.local("sample"):
+            pass
+
+    def test_async_function_awaits_another_without_a_network(self) -> None:
+        async def inner() -> str:
+            return this_call().socket
+
+        async def outer() -> object:
+            return await Socket("inner").submit()
+
+        with testing.local({"inner": inner, "outer": outer}):
+            self.assertEqual(Socket("outer")(), "inner")
+
+    def test_numbers_of_numpy_are_sent_as_workers_give_them(self) -> None:
+        number = type("int64", (), {"__module__": "numpy", "tolist": lambda self: 7})()
+        column = type("Series", (), {"__module__": "pandas.core.series", "tolist": lambda self: [number, float("nan")]})()
+        table = type("DataFrame", (), {"__module__": "pandas", "columns": ["a"], "iloc": mock.MagicMock(**{"__getitem__.return_value": column})})()
+        with testing.local(FUNCTIONS):
+            self.assertEqual(Socket("emit_one")(column), [7, None])
+            self.assertEqual(Socket("emit_one").map(table).run(), [{"a": 7}, {"a": None}])
+
     def test_number_is_no_path(self) -> None:
         result = Result("1", network=mock.MagicMock())
         for method in (result.rerun, result.tree, result.logs):
