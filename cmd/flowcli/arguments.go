@@ -31,6 +31,16 @@ func atMostOne(cmd *cobra.Command, args []string) error {
 		WithHint("see %s --help", cmd.CommandPath())
 }
 
+// oneAnd is atMostOne with a hint of its own, in which %s is the second word.
+func oneAnd(hint string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := atMostOne(cmd, args); err != nil {
+			return hinted{err, fmt.Sprintf(hint, args[1])}
+		}
+		return nil
+	}
+}
+
 // wordsBetween bounds how many words stand without a flag.
 func wordsBetween(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {

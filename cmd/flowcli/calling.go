@@ -176,6 +176,9 @@ const typeRetry = "elasticcode.errors.Retry"
 // goingOn adds to the error of a call how to go on: a workflow runs again from where it failed; and one
 // whose function wanted to be tried again says why it was not.
 func goingOn(call *messages.CallInfo, failed error) error {
+	if call.IsWorkflow && call.Error.GetType() == "not_a_list" && (call.Error.GetPath() == "" || call.Error.GetPath() == "0") {
+		return hinted{failed, `a list comes in with --data '["a", "b"]', the lines of a file with --lines FILE`} // a rerun would get the same
+	}
 	if call.IsWorkflow {
 		hint := "flowcli workflow rerun " + call.Id + " runs again what has not finished"
 		if step := call.Error.GetCall(); step != "" && step != call.Id {

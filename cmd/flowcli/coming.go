@@ -15,6 +15,7 @@ type coming struct {
 	c         *cli
 	net       *client.Client
 	processor string
+	terse     bool // of the way there, only a lack of CPUs is told
 }
 
 // errCanRun ends a watch whose purpose is reached.
@@ -30,7 +31,9 @@ func (p coming) wait(ctx context.Context) error {
 		failed := o.Status == "failed" || updateFailed(r)
 		if now := progress(o); now != told && !failed {
 			told = now
-			p.c.notef("processor %s: %s", name, now)
+			if !p.terse {
+				p.c.notef("processor %s: %s", name, now)
+			}
 			if strings.HasPrefix(o.Message, noCPU) {
 				p.c.tellLack(ctx, o)
 			}
@@ -134,8 +137,11 @@ func packageCure(o *messages.Object) string {
 	if !found {
 		return ""
 	}
-	return fmt.Sprintf("if %s is a package from elsewhere, name it in the repository's requirements.txt, and commit that", name)
+	return fmt.Sprintf("if %s is a package from elsewhere, name it in the repository's requirements.txt", name) + andCommit
 }
+
+// andCommit ends a hint about a file of a repository.
+const andCommit = ", and commit that"
 
 // processorFailed is the error of a processor that will not run; the last
 // lines of its build stand in the message.

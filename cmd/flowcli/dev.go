@@ -25,10 +25,13 @@ import (
 // saveLook is how often dev looks whether something was saved.
 const saveLook = 300 * time.Millisecond
 
+// lastModule is the key in git's configuration under which the module of last time is kept.
+const lastModule = "flow.module"
+
 // newDev is the verb for people who write functions.
 func newDev(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "dev [DIRECTORY]",
+		Use:   "dev [DIRECTORY|FILE]",
 		Short: "Run what is in a directory, anew with each save, and show results and errors",
 		Long: `Run the functions of a module as they are in a directory, without a commit, and anew with
 each save; show what becomes of their calls, whoever makes them. It needs a network on
@@ -36,10 +39,10 @@ this machine, and goes on until it is interrupted: the functions stay as they we
 
 What .gitignore names is left out. The directory's own repository, if it has one, is not
 touched.`,
-		Example: "flowcli dev .\nflowcli dev . -m my.module --prefix dev",
+		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
-	module := cmd.Flags().String("module", "", "the module (default the only one that there is)")
+	module := cmd.Flags().String("module", "", "the module (default the only one that there is, or that of last time)")
 	prefix := cmd.Flags().String("prefix", "", "put in front of the names of sockets, with a dot")
 	argv.Short(cmd.Flags(), "module", "m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -47,7 +50,10 @@ touched.`,
 		if err != nil {
 			return err
 		}
-		return d.run(cmd.Context())
+		if err := d.run(cmd.Context()); !errors.Is(err, context.Canceled) {
+			return err
+		}
+		return nil // Ctrl-C is how it ends
 	}
 	return cmd
 }
@@ -59,6 +65,7 @@ type development struct {
 	store          string // a repository of its own, which has each save as a commit
 	module, prefix string
 	running        string // the tree of files that runs
+	served         bool   // some save has run
 }
 
 func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*development, error) {
@@ -73,6 +80,11 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 	if err != nil {
 		return nil, messages.Errorf(messages.NotFound, op, dir, "there is no such directory")
 	}
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		var named string
+		dir, named = moduleOfFile(dir)
+		module = firstOf(module, named)
+	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
@@ -86,6 +98,18 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 		return nil, err
 	}
 	return d, nil
+}
+
+// moduleOfFile gives the directory from which a file is imported, above the packages that it lies in, and its name there.
+func moduleOfFile(file string) (dir, module string) {
+	dir, module = filepath.Dir(file), strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+	for dir != filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "__init__.py")); err != nil {
+			break
+		}
+		dir, module = filepath.Dir(dir), filepath.Base(dir)+"."+module
+	}
+	return dir, strings.TrimSuffix(module, ".__init__")
 }
 
 // onThisMachine refuses a network elsewhere: its nodes do not see this directory, and others work there.
@@ -120,11 +144,11 @@ func (d *development) run(ctx context.Context) error {
 		if now := d.stamp(); now != last {
 			last = now
 			if err := d.spawn(ctx); ctx.Err() == nil && err != nil {
-				if errors.As(err, new(otherCode)) && !started { // no save mends that
+				if (errors.As(err, new(otherCode)) || errors.As(err, new(severalModules))) && !started { // no save mends that
 					close(listening)
 					return err
 				}
-				d.c.fail(err)
+				d.fail(err)
 			} else if err == nil && !started {
 				started = true
 				go func() { defer close(listening); d.listen(ctx) }()
@@ -186,7 +210,10 @@ func (d *development) spawn(ctx context.Context) error {
 		return err
 	}
 	d.module = module
-	spawn := newSpawn(d.c)
+	if d.served {
+		d.c.notef("saved; building")
+	}
+	spawn := spawnCommand(d.c, d.served)
 	spawn.SilenceErrors, spawn.SilenceUsage = true, true
 	spawn.SetArgs([]string{"--gitrepo", fileURL(d.store), "--module", module, "--prefix", d.prefix, "--prune"})
 	err = spawn.ExecuteContext(ctx)
@@ -194,9 +221,24 @@ func (d *development) spawn(ctx context.Context) error {
 		return hinted{err, "--prefix NAME runs these beside it, as sockets NAME." + module + ".…"}
 	}
 	if err == nil {
-		d.running = tree
+		d.running, d.served = tree, true
+		_, err = d.git(ctx, "config", lastModule, module)
 	}
 	return err
+}
+
+// checkout is where a node has the files of a commit (source/checkout.go), as a traceback names it.
+var checkout = regexp.MustCompile(`[^"(\s]*/checkouts/[0-9a-f]+/[0-9a-f]{40,64}/`)
+
+// atHome has a traceback name the files that are edited, which terminals and editors open with a click.
+func (d *development) atHome(text string) string {
+	return checkout.ReplaceAllLiteralString(text, d.dir+string(filepath.Separator))
+}
+
+// fail tells why a save does not run.
+func (d *development) fail(err error) {
+	reason, hint := sentence(err)
+	d.c.fail(hinted{errors.New(d.atHome(reason)), strings.TrimSuffix(hint, andCommit)})
 }
 
 // printed are the files in the directory that this command prints into: each line there would be a save.
@@ -219,7 +261,7 @@ func (d *development) printed() (paths []string) {
 	return paths
 }
 
-// moduleOf is the module that was named, or the only one.
+// moduleOf is the module that was named, that of last time, or the only one.
 func (d *development) moduleOf(ctx context.Context) (string, error) {
 	if d.module != "" {
 		return d.module, nil
@@ -228,7 +270,11 @@ func (d *development) moduleOf(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return onlyModule("develop", d.dir, strings.Split(found, "\n"))
+	files := strings.Split(found, "\n")
+	if last, err := d.git(ctx, "config", lastModule); err == nil && slices.Contains(modulesAmong(files), last) {
+		return last, nil
+	}
+	return onlyModule("develop", d.dir, files)
 }
 
 // onlyModule is the module of a directory that has one.
@@ -240,8 +286,13 @@ func onlyModule(op, dir string, files []string) (string, error) {
 	case 1:
 		return modules[0], nil
 	}
-	return "", messages.Errorf(messages.Invalid, op, dir, "there are several modules").WithHint("name one with -m: %s", listed(modules))
+	return "", severalModules{messages.Errorf(messages.Invalid, op, dir, "there are several modules").WithHint("name one with -m: %s", listed(modules))}
 }
+
+// severalModules is what onlyModule refuses.
+type severalModules struct{ error }
+
+func (s severalModules) Unwrap() error { return s.error }
 
 // notModules are files with code that people do not mean as functions: tests, and what sets a project up.
 var notModules = regexp.MustCompile(`^(__init__|setup|conftest|test_.*|.*[._](test|spec|config))\.\w+$`)
@@ -277,7 +328,7 @@ func (d *development) listen(ctx context.Context) {
 		case n.Outcome != "":
 			var failure messages.Failure
 			_ = json.Unmarshal([]byte(n.Message), &failure) // one that was cancelled has none
-			d.c.notef("%s %s: %s", n.Socket, n.Outcome, failureText(&failure))
+			d.c.notef("%s %s: %s", n.Socket, n.Outcome, d.atHome(failureText(&failure)))
 		}
 		return nil
 	})

@@ -60,4 +60,25 @@ func TestOnlySavesOfCodeAreRun(t *testing.T) {
 	if now := commits(); now != first+1 {
 		t.Errorf("what was saved was not run: %d commits, and %d before", now, first)
 	}
+
+	write("util.py", "")
+	for given, want := range map[string]string{dir: "hello", filepath.Join(dir, "util.py"): "util"} {
+		again, err := c.newDevelopment(t.Context(), given, "", "")
+		if err == nil {
+			_, err = again.git(t.Context(), "add", "util.py")
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := again.moduleOf(t.Context()); got != want {
+			t.Errorf("the module of %s is %q, %v", given, got, err)
+		}
+	}
+}
+
+func TestDevNamesTheFilesThatAreEdited(t *testing.T) {
+	d := &development{dir: "/home/joe/$1"}
+	if got := d.atHome(`File "/data/source/checkouts/256b9f8d/` + strings.Repeat("e8", 20) + `/a/etl.py", line 5`); got != `File "/home/joe/$1/a/etl.py", line 5` {
+		t.Error(got)
+	}
 }

@@ -40,6 +40,11 @@ flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 			return c.write(explanationDocument(why))
 		}
 		fmt.Fprintln(c.out, explanationText(why))
+		if call, err := net.GetCall(cmd.Context(), id, false); err == nil {
+			if stuck := lacksSlot(cmd.Context(), net, call); stuck != nil {
+				fmt.Fprintln(c.out, lacksSlotText(stuck))
+			}
+		}
 		return nil
 	})
 	return cmd

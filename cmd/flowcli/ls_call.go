@@ -227,7 +227,7 @@ func failureText(f *messages.Failure) string {
 	if f.Message != "" {
 		text = strings.TrimPrefix(text+": "+f.Message, ": ")
 	}
-	if f.Traceback != "" {
+	if f.Traceback != "" && strings.TrimSpace(f.Traceback) != text { // one without frames says nothing more
 		text += "\n" + strings.TrimRight(f.Traceback, "\n")
 	}
 	return text

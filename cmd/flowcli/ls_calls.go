@@ -29,6 +29,7 @@ type callsFlags struct {
 	whole      bool // nobody asked for a page
 	ascend     bool
 	workflows  bool // only these
+	atLeast    bool // the total that was found is not that of all
 	id         string
 }
 
@@ -145,7 +146,12 @@ func (c *cli) findCalls(ctx context.Context, net *client.Client, f *callsFlags) 
 		}
 		return c.found(ctx, net, request, f.rows, f.page)
 	}
-	request.Ascend, request.Rows, request.Page, request.Results, request.Workflows = f.ascend, int32(f.rows), int32(f.page), c.structured(), f.workflows
+	if f.workflows {
+		found, all, err := c.wholeWorkflows(ctx, net, request.ListCallsRequest, f.rows, f.page)
+		f.atLeast = !all
+		return found, err
+	}
+	request.Ascend, request.Rows, request.Page, request.Results = f.ascend, int32(f.rows), int32(f.page), c.structured()
 	return net.ListCalls(ctx, request.ListCallsRequest)
 }
 
@@ -252,7 +258,11 @@ func (c *cli) callsTable(ctx context.Context, found *messages.ListCallsResponse,
 	if err := c.table(header, rows); err != nil || c.csv {
 		return err
 	}
-	if _, err := fmt.Fprintln(c.out, pageLine(f.page, f.rows, found.Total)); err != nil {
+	line := pageLine(f.page, f.rows, found.Total)
+	if f.atLeast {
+		line = fmt.Sprintf("Page %d of at least %d records", f.page, found.Total)
+	}
+	if _, err := fmt.Fprintln(c.out, line); err != nil {
 		return err
 	}
 	if found.AtGates > 0 {

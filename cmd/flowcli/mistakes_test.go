@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 func TestWrongArgumentsGetAHint(t *testing.T) {
@@ -12,7 +14,52 @@ func TestWrongArgumentsGetAHint(t *testing.T) {
 	for _, line := range []string{"can-i", "can-i a b c", "node drain", "node undrain a b", "workflow run a b", "workflow save a b", "workflow answer a b c d"} {
 		complains(t, s.run(strings.Fields(line)...), 2, "argument", "Hint:")
 	}
-	complains(t, s.run("workflow", "run", "nightly"), 3, "flowcli run nightly")
+	complains(t, s.run("workflow", "run", "nightly"), 3, "neither a file nor a saved workflow")
+}
+
+func TestGuessesLeadToWhatIsMeant(t *testing.T) {
+	s := newShell(t, socketIn())
+	for line, says := range map[string]string{
+		"spawn .":                         "flowcli spawn -g .",
+		"spawn orders.py":                 "flowcli spawn -g . -m orders;",
+		"spawn -m orders":                 "flowcli spawn -g . -m orders",
+		"run a.b --name Joe":              "NAME=VALUE",
+		"run a.b --timeuot 1":             "did you mean --timeout?",
+		"run a.b --lines x":               "--json-lines",
+		"schedule ls":                     "flowcli ls schedules",
+		"schedule add x":                  "update socket NAME --scheduled",
+		"workflow approve x":              "workflow answer",
+		"workflow show x 0.3":             "--path 0.3",
+		"workflow run a.yaml b.csv":       "--lines b.csv",
+		"workflow save a.yaml --cron now": "update socket NAME --scheduled",
+	} {
+		complains(t, s.run(strings.Fields(line)...), 2, says)
+	}
+	complains(t, s.run("run", "a.yaml"), 3, "flowcli workflow run a.yaml")
+	for text, says := range map[string]string{"pipeline:\n\t- a\n": "with spaces", "# J\xf6rg\nrun: a\n": "UTF-8", "steps: [a]": "workflow --help"} {
+		complains(t, s.pipe(text, "workflow", "run", "-"), 2, "Hint: ", says)
+	}
+	if _, err := settingsIn("f", "@task(retry=3)\ndef f(): pass"); err == nil {
+		t.Error("an unknown setting was taken")
+	} else if _, hint := sentence(err); !strings.Contains(hint, "retries") {
+		t.Errorf("the hint is %q", hint)
+	}
+}
+
+func TestAFunctionThatWaitsForItsOwnSlotIsTold(t *testing.T) {
+	f := callsIn("running", "queued")
+	f.flow = []*messages.FlowSocket{
+		{Oldest: &messages.Explanation{Id: f.calls[0].Id, State: "running"}},
+		{Oldest: &messages.Explanation{Id: f.calls[1].Id, Socket: "jobs.fetch", Cause: "no_slot", Text: "update processor jobs -w 2"}},
+	}
+	s := newShell(t, f)
+	if r := s.run("explain", "call", f.calls[0].Id); !strings.Contains(r.out, "jobs.fetch in its run cannot begin: update processor jobs -w 2") {
+		t.Errorf("%+v", r)
+	}
+	f.flow[1].Oldest.Cause = "turn"
+	if r := s.run("explain", "call", f.calls[0].Id); r.code != 0 || strings.Contains(r.out, "cannot begin") {
+		t.Errorf("of a call that waits for its turn: %+v", r)
+	}
 }
 
 func TestLinesEndInAnyWay(t *testing.T) {

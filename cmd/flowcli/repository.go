@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
@@ -50,7 +51,9 @@ func (c *cli) tellUncommitted(ctx context.Context, repository string) {
 		for i, line := range names {
 			names[i] = strings.TrimSpace(line[min(3, len(line)):])
 		}
-		c.notef("not committed, and so not in what runs: %s", listed(names))
+		if names = slices.DeleteFunc(names, func(name string) bool { return strings.Contains(name, "__pycache__/") }); len(names) > 0 {
+			c.notef("not committed, and so not in what runs: %s", listed(names))
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"strings"
 	"time"
 	"unicode"
@@ -9,6 +10,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -35,6 +37,8 @@ ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
 	}
 	f.define(cmd)
 	lines.define(cmd)
+	argv.Guess(cmd, "an argument of the function is written NAME=VALUE; for flags see flowcli run --help", argv.AnyFlag)
+	argv.Guess(cmd, "a call for each line: jq -R . FILE | flowcli run SOCKET --json-lines; all lines into a workflow: flowcli workflow run NAME --lines FILE", "--lines")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs a socket").WithHint("flowcli ls sockets")
@@ -58,7 +62,11 @@ ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
 				return m
 			})
 		}
-		return c.call(cmd.Context(), request, f)
+		err = c.call(cmd.Context(), request, f)
+		if errors.Is(err, messages.NotFound) && isTreeFile(args[0]) {
+			return hinted{err, "the tree of a file is run with: flowcli workflow run " + args[0]}
+		}
+		return err
 	}
 	return cmd
 }

@@ -16,13 +16,17 @@ import (
 
 // newSchedule is the verb that pauses schedules and lets them go on.
 func newSchedule(c *cli) *cobra.Command {
-	return verbOf("schedule", "Pause schedules, let them go on, or try a cron line",
+	cmd := verbOf("schedule", "Pause schedules, let them go on, or try a cron line",
 		`Pause the schedule of a socket, or let it go on. Ticks of the time in which it was
 paused are not made up for. "add socket" and "update socket" set schedules, "ls
 schedules" shows them.`,
 		newSchedulePause(c, "pause", "Pause the schedule of a socket", true),
 		newSchedulePause(c, "resume", "Let a paused schedule go on", false),
 		newSchedulePreview(c))
+	argv.Guess(cmd, "did you mean flowcli ls schedules?", "ls", "list", "show")
+	argv.Guess(cmd, `a socket gets one with: flowcli update socket NAME --scheduled --cron "30 2 * * *"`, "add", "create", "set", "update")
+	argv.Guess(cmd, "it is switched off with: flowcli update socket NAME --scheduled false", "rm", "delete", "remove")
+	return cmd
 }
 
 func newSchedulePause(c *cli, action, short string, paused bool) *cobra.Command {

@@ -18,7 +18,10 @@ import (
 )
 
 // newSpawn is the short way from a repository to sockets that can run.
-func newSpawn(c *cli) *cobra.Command {
+func newSpawn(c *cli) *cobra.Command { return spawnCommand(c, false) }
+
+// spawnCommand is spawn. A terse one tells what has changed, and not the way there.
+func spawnCommand(c *cli, terse bool) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spawn",
 		Short: "Make a queue, a processor and sockets of a module, and wait until they can run",
@@ -42,7 +45,7 @@ flowcli spawn -g .
 flowcli spawn -g file:///srv/processors -m my.module -n proc1 -c 4 -br develop --queue my.queue
 flowcli spawn -g file:///srv/other -m my.module --prefix other
 flowcli spawn -n proc1`,
-		Args: noArguments,
+		Args: noWordToSpawn,
 	}
 	fields := relaxed(fieldsOf(thingOf(messages.Kind_KIND_PROCESSOR), onAdd))
 	flags := cmd.Flags()
@@ -63,7 +66,7 @@ flowcli spawn -n proc1`,
 		if err != nil {
 			return err
 		}
-		s.prune = *prune
+		s.prune, s.terse = *prune, terse
 		functions, err := s.build(cmd.Context())
 		if err != nil {
 			return err
@@ -89,6 +92,18 @@ flowcli spawn -n proc1`,
 	return cmd
 }
 
+// noWordToSpawn refuses a word without its flag, and says which flag it looks like.
+func noWordToSpawn(cmd *cobra.Command, args []string) error {
+	err := noArguments(cmd, args)
+	switch {
+	case err == nil:
+		return nil
+	case strings.HasPrefix(args[0], ".") || strings.Contains(args[0], "/"):
+		return hinted{err, "a repository is named with -g: flowcli spawn -g " + withoutUser(args[0])}
+	}
+	return hinted{err, "a module of the repository in this directory: flowcli spawn -g . -m " + strings.TrimSuffix(args[0], ".py") + "; a processor that there is: flowcli spawn -n NAME"}
+}
+
 // spawning is one spawn on its way.
 type spawning struct {
 	c         *cli
@@ -98,7 +113,8 @@ type spawning struct {
 	paths     []string // fields whose flags were given
 	prefix    string   // in front of the sockets' names, with its dot; empty: none
 	prune     bool     // delete sockets without a function
-	pending   bool     // other code serves until the new one has started
+	terse     bool
+	pending   bool // other code serves until the new one has started
 	sockets   []string
 
 	before, now map[string]inCode // what the code says of its functions' sockets: that which serves, and the new one
@@ -137,7 +153,8 @@ func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error)
 }
 
 func lacksCode(cmd *cobra.Command) error {
-	return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs -g/--gitrepo and -m/--module, or with -n a processor that there is").WithHint("see flowcli spawn --help")
+	return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs -g/--gitrepo and -m/--module, or with -n a processor that there is").
+		WithHint("for the repository in this directory: flowcli spawn -g . -m %s", firstOf(flagText(cmd.Flags(), "module"), "MODULE"))
 }
 
 // adopt takes what no flag says from the processor of that name.
@@ -180,7 +197,7 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	s.c.tellUncommitted(ctx, s.processor.GetProcessor().GetGitrepo())
-	s.c.notef("module %s at commit %s: %s", s.processor.GetProcessor().GetModule(), short(found.Commit), strings.Join(functions, ", "))
+	s.step("module %s at commit %s: %s", s.processor.GetProcessor().GetModule(), short(found.Commit), strings.Join(functions, ", "))
 	for _, step := range []func(context.Context) error{s.makeQueue, s.makeProcessor} {
 		if err := step(ctx); err != nil {
 			return nil, err
@@ -189,7 +206,14 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 	return functions, nil
 }
 
-func (s *spawning) coming() coming { return coming{s.c, s.net, s.processor.Name} }
+func (s *spawning) coming() coming { return coming{s.c, s.net, s.processor.Name, s.terse} }
+
+// step tells of the way.
+func (s *spawning) step(format string, args ...any) {
+	if !s.terse {
+		s.c.notef(format, args...)
+	}
+}
 
 func (s *spawning) makeQueue(ctx context.Context) error {
 	_, err := s.net.Get(ctx, messages.Kind_KIND_QUEUE, s.queue)
@@ -277,7 +301,7 @@ func (s *spawning) renew(ctx context.Context) error {
 		return err
 	}
 	s.pending = restarted.Object.GetProcessor().GetServing() != nil
-	s.c.notef("processor %s: restarting", name)
+	s.step("processor %s: restarting", name)
 	return nil
 }
 
@@ -333,6 +357,10 @@ func (s *spawning) print() error {
 			{Name: "queue", Value: s.queue},
 			{Name: "sockets", Value: s.sockets},
 		})
+	}
+	if s.terse {
+		s.c.notef("runs as it was saved: %s", listed(s.sockets))
+		return nil
 	}
 	for _, name := range s.sockets {
 		if _, err := fmt.Fprintln(s.c.out, name); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,12 +38,12 @@ func settingsIn(function, source string) (inCode, error) {
 		refuse := func(why string, args ...any) error {
 			return messages.Errorf(messages.Invalid, "read settings of", function, "%s=%s: %s", s.Name, s.Value, fmt.Sprintf(why, args...))
 		}
-		if s.Unread {
-			return said, refuse("it has to stand there as a value: the module is read, and not run")
-		}
 		at := slices.IndexFunc(socketFields, func(f field) bool { return f.long == settingFlags[s.Name] })
 		if at < 0 {
-			return said, refuse("there is no such setting")
+			return said, hinted{refuse("there is no such setting"), "there are: " + strings.Join(slices.Sorted(maps.Keys(settingFlags)), ", ") + ", convert"}
+		}
+		if s.Unread {
+			return said, hinted{refuse("it has to stand there as a value: the module is read, and not run"), `such as retries=3, retry_delay="5m", no_retry=[ValueError]`}
 		}
 		f := socketFields[at]
 		value := f.value()

@@ -86,7 +86,7 @@ flowcli task code proc1.do_this --remove`,
 		if !*noWait && r.Object.GetRequestedStatus() == "running" {
 			ctx, cancel := timeout.bound(cmd.Context())
 			defer cancel()
-			if err := (coming{c, net, r.Object.GetName()}).wait(ctx); err != nil {
+			if err := (coming{c: c, net: net, processor: r.Object.GetName()}).wait(ctx); err != nil {
 				return err
 			}
 		}

@@ -30,6 +30,7 @@ type waiting struct {
 	id      string               // "": not known yet
 	seen    *messages.CallInfo   // the latest look; nil: it is not known to be accepted
 	told    string
+	stuck   bool        // it was told that its run lacks a slot
 	tree    *movingTree // of a workflow, where it can be drawn
 }
 
@@ -71,6 +72,7 @@ func (w *waiting) watch(ctx context.Context) {
 		case <-pause.C:
 			w.look(ctx, lookTime)
 			w.tell(ctx)
+			w.tellLacksSlot(ctx)
 		}
 	}
 }
@@ -111,6 +113,18 @@ func (w *waiting) tell(ctx context.Context) {
 		if strings.HasPrefix(now, noCPU) {
 			w.tellLack(ctx)
 		}
+	}
+}
+
+func (w *waiting) tellLacksSlot(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lookTime)
+	defer cancel()
+	if w.stuck || w.seen == nil {
+		return
+	}
+	if why := lacksSlot(ctx, w.net, w.seen); why != nil {
+		w.stuck = true
+		w.c.notef("%s", lacksSlotText(why))
 	}
 }
 

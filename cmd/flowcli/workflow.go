@@ -1,12 +1,15 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +20,7 @@ import (
 
 // newWorkflow is the verb for trees of tasks that live in the network.
 func newWorkflow(c *cli) *cobra.Command {
-	return verbOf("workflow", "Run trees of tasks, and look at them",
+	cmd := verbOf("workflow", "Run trees of tasks, and look at them",
 		`Run a tree of tasks that lives in the network: it goes on when flowcli ends.
 
 A tree is a YAML or JSON file of parts. Each part gets what the one before gave:
@@ -36,14 +39,22 @@ the whole on_error, a tree that begins when it has failed. Lists take concurrenc
 errors: stop, finish or collect; steps take retries, retry_delay, timelimit, no_retry.`,
 		newWorkflowRun(c), newWorkflowLs(c), newWorkflowShow(c), newWorkflowCancel(c), newWorkflowPause(c), newWorkflowResume(c), newWorkflowAnswer(c), newWorkflowRerun(c),
 		newWorkflowSave(c), newWorkflowRm(c))
+	argv.Guess(cmd, "did you mean flowcli workflow show?", "status", "get", "describe", "tree")
+	argv.Guess(cmd, "flowcli workflow answer ID EVENT lets it go on, and with --refuse REASON fail", "approve", "reject", "refuse", "signal")
+	argv.Guess(cmd, "flowcli task logs -t ID prints what its steps have printed", "logs", "log")
+	argv.Guess(cmd, "did you mean flowcli workflow run?", "start", "submit", "trigger")
+	argv.Guess(cmd, "did you mean flowcli workflow rerun?", "retry", "restart")
+	argv.Guess(cmd, "flowcli workflow run FILE --dry-run checks it", "check", "validate", "lint")
+	return cmd
 }
 
 func newWorkflowRun(c *cli) *cobra.Command {
 	f := &callFlags{}
 	cmd := &cobra.Command{
-		Use:   "run FILE",
+		Use:   "run FILE|NAME",
 		Short: "Run the tree of a file, and print its result",
 		Long: `Run the tree of a YAML or JSON file, and print its result. "-" reads it from stdin.
+A name that no file has is that of a saved workflow.
 
 A tree that cannot go well is refused before anything runs, with the path of the part
 that is wrong. --dry-run makes these checks and shows the tree, and starts nothing.`,
@@ -51,7 +62,7 @@ that is wrong. --dry-run makes these checks and shows the tree, and starts nothi
 flowcli workflow run nightly.yaml --no-wait --key night-17
 flowcli workflow run nightly.yaml --dry-run
 flowcli workflow run nightly.yaml --lines names.txt`,
-		Args: atMostOne,
+		Args: oneAnd("what comes in is given with --data %[1]s, the lines of a file with --lines %[1]s"),
 	}
 	f.define(cmd)
 	cmd.Flags().StringVar(&f.id, "key", "", "another word for --id")
@@ -64,8 +75,12 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the file of a tree").WithHint("flowcli workflow --help tells what stands in one")
 		}
 		text, err := c.readTree(args[0])
-		if errors.Is(err, messages.NotFound) && !slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(args[0])) {
-			return hinted{err, "a saved workflow is run by its name: flowcli run " + args[0]}
+		saved := errors.Is(err, messages.NotFound) && !isTreeFile(args[0])
+		if saved {
+			text, err = c.savedTree(cmd.Context(), args[0])
+			if errors.Is(err, messages.NotFound) {
+				return messages.Errorf(messages.NotFound, "run workflow", args[0], "it is neither a file nor a saved workflow").WithHint("flowcli workflow ls --saved")
+			}
 		}
 		if err != nil {
 			return err
@@ -90,9 +105,19 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		if *dry {
 			return c.checkWorkflow(cmd.Context(), request)
 		}
+		if saved { // by its socket, whose limits and plugs count
+			comes := request.Data
+			if request = (&messages.RunRequest{Socket: objectName(args[0])}); comes != nil {
+				request.Positional = []string{*comes}
+			}
+		}
 		return c.call(cmd.Context(), request, f)
 	}
 	return cmd
+}
+
+func isTreeFile(name string) bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(name))
 }
 
 // defineData lets a command take a value. --input is another word for it.
@@ -145,7 +170,7 @@ func (c *cli) readTree(file string) (string, error) {
 	}
 	root, err := tree.ReadYAML(text)
 	if err != nil {
-		return "", messages.Errorf(messages.Invalid, op, file, "%v", err)
+		return "", messages.Errorf(messages.Invalid, op, file, "%v", err).WithHint("%s", treeHint(text))
 	}
 	if root.Name == "" && file != "-" {
 		name := filepath.Base(file)
@@ -153,6 +178,17 @@ func (c *cli) readTree(file string) (string, error) {
 	}
 	document, err := root.MarshalJSON()
 	return string(document), err
+}
+
+// treeHint is what helps with a file that is no tree. YAML's own words for the first two name no cause.
+func treeHint(text []byte) string {
+	switch {
+	case bytes.Contains(text, []byte("\n\t")) && !json.Valid(text):
+		return "YAML is indented with spaces, and here are tabs"
+	case !utf8.Valid(text) && !bytes.Contains(text, []byte{0}): // UTF-16 is read
+		return "save it as UTF-8"
+	}
+	return "flowcli workflow --help tells what stands in one"
 }
 
 func newWorkflowLs(c *cli) *cobra.Command {

@@ -33,6 +33,7 @@ flowcli update socket nightly --scheduled --cron "30 2 * * *"`,
 	}
 	name := cmd.Flags().String("name", "", "its name (default the tree's, or else the file's)")
 	argv.Short(cmd.Flags(), "name", "n")
+	argv.Guess(cmd, `save it, then: flowcli update socket NAME --scheduled --cron "30 2 * * *"`, "--cron", "--interval", "--schedule", "--scheduled")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the file of a tree").WithHint("flowcli workflow --help tells what stands in one")
@@ -114,19 +115,15 @@ func savedIn(o *messages.Object) *messages.Override {
 
 // showSaved prints a saved workflow.
 func (c *cli) showSaved(ctx context.Context, name string) error {
-	net, err := c.connectToLook()
-	if err != nil {
-		return err
-	}
-	there, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
-	if err == nil && savedIn(there.Object) == nil || errors.Is(err, messages.NotFound) {
+	text, err := c.savedTree(ctx, name)
+	if errors.Is(err, messages.NotFound) {
 		return messages.Errorf(messages.NotFound, "show workflow", name, "it is neither the ID of a workflow nor the name of a saved one").
 			WithHint("flowcli workflow ls shows those that were run, and with --saved those that are kept; for a key that was given with --id name the socket too: -s SOCKET")
 	}
 	if err != nil {
 		return err
 	}
-	root, err := tree.Read([]byte(savedIn(there.Object).Code))
+	root, err := tree.Read([]byte(text))
 	switch {
 	case err != nil:
 		return err
@@ -203,4 +200,20 @@ func newWorkflowRm(c *cli) *cobra.Command {
 		return err
 	}
 	return cmd
+}
+
+// savedTree gives the tree that is kept under a name, as JSON.
+func (c *cli) savedTree(ctx context.Context, name string) (string, error) {
+	net, err := c.connectToLook()
+	if err != nil {
+		return "", err
+	}
+	there, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, objectName(name))
+	if err != nil {
+		return "", err
+	}
+	if saved := savedIn(there.Object); saved != nil {
+		return saved.Code, nil
+	}
+	return "", messages.NotFound
 }

@@ -31,6 +31,7 @@ flowcli workflow show nightly > nightly.yaml`,
 	path := cmd.Flags().String("path", "", "only the part at this path, as the tree shows it: 1.4711")
 	c.register(cmd, "path", cobra.NoFileCompletions)
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error { return c.showPart(cmd.Context(), id, *path) })
+	cmd.Args = oneAnd("a part is named with --path %s")
 	byID := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && *path == "" && !cmd.Flag("socket").Changed {

@@ -53,6 +53,18 @@ func TestTheCallOfASavedWorkflowStandsForIt(t *testing.T) {
 	wants(t, newShell(t, f).run("workflow", "show", f.calls[0].Id), 0, f.calls[1].Id+"\nrunning\n")
 }
 
+func TestMembersOfAMapAreNotListedAsWorkflows(t *testing.T) {
+	f := callsIn("failed", "finished", "finished", "finished")
+	for _, call := range f.calls {
+		call.IsWorkflow = true
+	}
+	f.calls[1].Flowparent, f.calls[1].Path = f.calls[0].Id, "0.7"
+	f.calls[2].Flowparent = f.calls[0].Id // a function has answered with it
+	s := newShell(t, f)
+	wants(t, s.run("workflow", "ls", "-i"), 0, f.calls[3].Id+"\n"+f.calls[2].Id+"\n"+f.calls[0].Id+"\n")
+	wants(t, s.run("workflow", "ls", "-i", "-r", "2", "-p", "2"), 0, f.calls[0].Id+"\n")
+}
+
 func TestWorkflowsBeginWhenTheyAreThere(t *testing.T) {
 	f := callsIn("failed")
 	f.calls[0].IsWorkflow, f.calls[0].Started, f.calls[0].Received = true, 0, 1_000_000
@@ -120,6 +132,10 @@ func TestASavedWorkflowIsShownAsItCanBeSavedAgain(t *testing.T) {
 	wants(t, shown, 0, "pipeline:\n  - run: a\n  - run: b\n    args:\n      - 'x: 1'\nname: nightly\n")
 	if again, err := tree.ReadYAML([]byte(shown.out)); err != nil || len(again.Parts) != 2 {
 		t.Errorf("read again: %v, %v", again, err)
+	}
+	s.pipe("a\nb", "workflow", "run", "nightly", "--lines", "-")
+	if got := last[*messages.RunRequest](t, f); got.Socket != "nightly" || len(got.Positional) != 1 || got.Positional[0] != `["a","b"]` {
+		t.Errorf("it was run with %v", got)
 	}
 	complains(t, s.run("workflow", "show", "proc1"), 3, "neither the ID of a workflow nor the name of a saved one", "workflow ls")
 }

@@ -175,6 +175,9 @@ func (r *reader) verb(word string) error {
 		names = append(names, c.Aliases...)
 	}
 	err := r.errorf(word, "no such command")
+	if hint := r.guessed(word); hint != "" {
+		return err.WithHint("%s", hint)
+	}
 	elsewhere := append(called(r.command.Root(), word), turned(r.command, word)...)
 	if _, wrong := messages.ParseCallID(word); wrong == nil && slices.Contains(names, "call") {
 		elsewhere = []string{r.command.CommandPath() + " call " + word}
@@ -307,6 +310,9 @@ func (r *reader) set(f *pflag.Flag, value string) {
 // unknown is the error for a flag that is not there.
 func (r *reader) unknown(typed string) error {
 	err := r.errorf(typed, "no such flag")
+	if hint := r.guessed(typed); hint != "" {
+		return err.WithHint("%s", hint)
+	}
 	if r.command.HasParent() && !strings.HasPrefix(typed, "--") {
 		globals := shortsOf(r.command.Root(), r.command.Root().PersistentFlags())
 		if f := globals[typed[1:]]; f != nil && !f.Hidden {
@@ -329,6 +335,9 @@ func (r *reader) unknown(typed string) error {
 	}
 	if near := nearest.Name(typed, names); near != "" {
 		return err.WithHint("did you mean %s?", near)
+	}
+	if hint := r.guessed(AnyFlag); hint != "" && strings.HasPrefix(typed, "--") {
+		return err.WithHint("%s", hint)
 	}
 	return err.WithHint("see %s --help", r.command.CommandPath())
 }

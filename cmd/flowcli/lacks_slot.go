@@ -1,0 +1,28 @@
+package main
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+)
+
+// lacksSlot explains a call of a running one's run that waits for a slot while all slots wait for calls. A function
+// that calls its own module with -w 1 does so for ever, and only looks as if it ran. nil: none is known.
+func lacksSlot(ctx context.Context, net *client.Client, running *messages.CallInfo) *messages.Explanation {
+	if stateOf(running) != "running" || running.Tracking == "" {
+		return nil
+	}
+	queued, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: running.Tracking, States: []string{"queued"}, Rows: 1})
+	if err != nil || len(queued.Calls) == 0 {
+		return nil
+	}
+	if why, err := net.Explain(ctx, queued.Calls[0].Id); err == nil && why.Cause == "no_slot" {
+		return why
+	}
+	return nil
+}
+
+func lacksSlotText(why *messages.Explanation) string {
+	return "a call of " + why.Socket + " in its run cannot begin: " + why.Text
+}
