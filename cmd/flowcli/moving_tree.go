@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -75,9 +76,11 @@ func (m *movingTree) draw(ctx context.Context) (call *messages.CallInfo, small b
 	return call, true
 }
 
-// show puts lines in the place of those before. Those that are too long end at the terminal's edge, by its own rule.
+// show puts lines in the place of those before. The terminal must not break one, or they could not be counted.
 func (m *movingTree) show(lines []string) {
-	if most := terminalRows() - 2; most > 0 && len(lines) > most {
+	columns, rows := terminalSize()
+	lines = fitted(lines, columns)
+	if most := rows - 2; most > 0 && len(lines) > most {
 		lines = append(lines[:most:most], fmt.Sprintf("… and %d lines more: flowcli workflow show %s", len(lines)-most, m.id))
 	}
 	s, ok := m.c.err.(*screen)
@@ -87,18 +90,32 @@ func (m *movingTree) show(lines []string) {
 	m.c.telling.Lock()
 	defer m.c.telling.Unlock()
 	back := ""
-	if m.lines > 0 {
-		back = s.colour(fmt.Sprintf("\x1b[%dA", m.lines)) + s.colour("\x1b[J")
+	if m.lines > 0 { // to the beginning of the line: the terminal has written ^C, or what was typed, into the last one
+		back = s.colour(fmt.Sprintf("\x1b[%dF", m.lines)) + s.colour("\x1b[J")
 	}
 	fmt.Fprint(s, back+s.colour("\x1b[?7l")+strings.Join(lines, "\n")+"\n"+s.colour("\x1b[?7h"))
 	m.lines = len(lines)
 }
 
-// terminalRows is how high the terminal is that stderr leads to; 0: nobody knows.
-func terminalRows() int {
-	_, rows, err := term.GetSize(int(os.Stderr.Fd()))
-	if err != nil {
-		return 0
+// fitted makes lines fit so many columns; 0: any. A command at the end of one gets a line of its own, since it is there to be copied.
+func fitted(lines []string, columns int) (fit []string) {
+	if columns == 0 {
+		return lines
 	}
-	return rows
+	for _, line := range lines {
+		if at := strings.LastIndex(line, ": flowcli "); at >= 0 && table.Width(line) > columns {
+			fit, line = append(fit, table.Ended(line[:at+1], columns)), "  "+line[at+2:]
+		}
+		fit = append(fit, table.Ended(line, columns))
+	}
+	return fit
+}
+
+// terminalSize is that of the terminal that stderr leads to; 0: nobody knows.
+func terminalSize() (columns, rows int) {
+	columns, rows, err := term.GetSize(int(os.Stderr.Fd()))
+	if err != nil {
+		return 0, 0
+	}
+	return columns, rows
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,5 +33,12 @@ func TestATreeIsDrawnOverItself(t *testing.T) {
 	}
 	draw("\x1b[?7l", m.id+"\nrunning\n", "\x1b[?7h")
 	f.calls[0].State = "finished"
-	draw("\x1b[2A\x1b[J\x1b[?7l", m.id+"\nfinished\n", "\x1b[?7h")
+	draw("\x1b[2F\x1b[J\x1b[?7l", m.id+"\nfinished\n", "\x1b[?7h")
+}
+
+func TestANarrowTerminalKeepsTheCommandWhole(t *testing.T) {
+	got := fitted([]string{"workflow slow  running: 5 steps ended", "├ 2 waits: flowcli answer ID ok", "└ 3"}, 24)
+	if want := []string{"workflow slow  running:…", "├ 2 waits:", "  flowcli answer ID ok", "└ 3"}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
 }
