@@ -1006,7 +1006,13 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 
 func (r *reader) readEnqueue(m *Enqueue, like *Enqueue) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Id = r.bytes()
 		case 2<<3 | text:
@@ -1043,7 +1049,13 @@ func (r *reader) readEnqueue(m *Enqueue, like *Enqueue) {
 
 func (r *reader) readEnqueueBatch(m *EnqueueBatch) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.First = r.bytes()
 		case 2<<3 | text:
@@ -1073,7 +1085,13 @@ func (r *reader) readEnqueueBatch(m *EnqueueBatch) {
 
 func (r *reader) readComplete(m *Complete, like *Complete) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Session = r.word(like.GetSession())
 		case 2<<3 | text:
@@ -1116,7 +1134,13 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 
 func (r *reader) readPutChunk(m *PutChunk) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Hash = r.bytes()
 		case 2<<3 | number:
@@ -1135,7 +1159,13 @@ func (r *reader) readPutChunk(m *PutChunk) {
 
 func (r *reader) readArguments(m *Arguments) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Positional = append(m.Positional, orEmpty(r.bytes()))
 		case 2<<3 | text:
@@ -1151,7 +1181,13 @@ func (r *reader) readArguments(m *Arguments) {
 
 func (r *reader) readNamedValue(m *NamedValue) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Name = r.string()
 		case 2<<3 | text:
@@ -1164,7 +1200,13 @@ func (r *reader) readNamedValue(m *NamedValue) {
 
 func (r *reader) readCallRequest(m *CallRequest) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			r.bad = r.bad || m.Enqueue != nil // protobuf would merge them
 			outer := r.enter()
@@ -1179,7 +1221,13 @@ func (r *reader) readCallRequest(m *CallRequest) {
 
 func (r *reader) readCallResponse(m *CallResponse) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			r.bad = r.bad || m.Call != nil // protobuf would merge them
 			outer := r.enter()
@@ -1198,7 +1246,13 @@ func (r *reader) readCallResponse(m *CallResponse) {
 
 func (r *reader) readAwaitSomeResponse(m *AwaitSomeResponse) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			outer := r.enter()
 			v := r.call()
@@ -1212,7 +1266,13 @@ func (r *reader) readAwaitSomeResponse(m *AwaitSomeResponse) {
 
 func (r *reader) readCall(m *Call, events *firstEvents) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Id = r.bytes()
 		case 2<<3 | text:
@@ -1336,7 +1396,13 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 
 func (r *reader) readEvent(m *Event) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Name = r.string()
 		case 2<<3 | number:
@@ -1355,7 +1421,13 @@ func (r *reader) readEvent(m *Event) {
 
 func (r *reader) readRunRequest(m *RunRequest) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Socket = r.string()
 		case 2<<3 | text:
@@ -1391,7 +1463,13 @@ func (r *reader) readRunRequest(m *RunRequest) {
 
 func (r *reader) readStreamRequest(m *StreamRequest) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | number:
 			m.Tag = uint64(r.varint())
 		case 2<<3 | text:
@@ -1417,7 +1495,13 @@ func (r *reader) readStreamRequest(m *StreamRequest) {
 
 func (r *reader) readStreamResponse(m *StreamResponse) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | number:
 			m.Tag = uint64(r.varint())
 		case 2<<3 | text:
@@ -1446,7 +1530,13 @@ func (r *reader) readStreamResponse(m *StreamResponse) {
 
 func (r *reader) readResultsResponse(m *ResultsResponse) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			outer := r.enter()
 			v := r.callInfo()
@@ -1460,7 +1550,13 @@ func (r *reader) readResultsResponse(m *ResultsResponse) {
 
 func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | text:
 			m.Id = r.string()
 		case 2<<3 | text:
@@ -1566,7 +1662,13 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 
 func (r *reader) readPosition(m *Position) {
 	for r.more() {
-		switch r.varint() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
 		case 1<<3 | number:
 			m.Group = uint32(r.varint())
 		case 2<<3 | number:

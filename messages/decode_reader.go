@@ -80,6 +80,10 @@ func (r *reader) varint() uint64 {
 		r.at++
 		return uint64(r.body[r.at-1])
 	}
+	if r.at+1 < r.end && r.body[r.at+1] < 0x80 { // as the tags of fields from 16 on
+		r.at += 2
+		return uint64(r.body[r.at-2]&0x7f) | uint64(r.body[r.at-1])<<7
+	}
 	v, n := protowire.ConsumeVarint(r.body[r.at:r.end])
 	if n < 0 {
 		r.bad = true
@@ -90,6 +94,12 @@ func (r *reader) varint() uint64 {
 }
 
 func (r *reader) span() (from, to int) {
+	if from = r.at + 1; from <= r.end { // most are so short that one byte has their length
+		if n := int(r.body[r.at]); n < 0x80 && from+n <= r.end {
+			r.at = from + n
+			return from, r.at
+		}
+	}
 	n := r.varint()
 	if r.bad || n > uint64(r.end-r.at) {
 		r.bad = true

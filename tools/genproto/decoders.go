@@ -51,7 +51,9 @@ var statements = map[string]string{
 
 func (w *codecWriter) decoders() {
 	for _, name := range decoded {
-		w.line("func (r *reader) read%[1]s(m *%[1]s%[2]s) {\nfor r.more() {\nswitch r.varint() {", name, parameters[name])
+		w.line("func (r *reader) read%[1]s(m *%[1]s%[2]s) {\nfor r.more() {", name, parameters[name])
+		// Most tags are one byte, and varint is too large for the compiler to inline.
+		w.line("tag := uint64(r.body[r.at])\nif tag < 0x80 {\nr.at++\n} else {\ntag = r.varint()\n}\nswitch tag {")
 		for _, f := range byNumber(w.messages[name]) {
 			w.readField(f)
 		}
