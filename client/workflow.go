@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"reflect"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -25,6 +26,9 @@ func Workflow(root *tree.Part, given ...any) (*messages.RunRequest, error) {
 	}
 	m := &messages.RunRequest{Workflow: string(document)}
 	for _, value := range given {
+		if v := reflect.ValueOf(value); v.Kind() == reflect.Slice && v.IsNil() && v.Type().Elem().Kind() != reflect.Uint8 {
+			value = []any{} // nothing was appended to it: a map takes that, and no null
+		}
 		text, err := jsonText(value)
 		if err != nil {
 			return nil, messages.Errorf(messages.Invalid, op, root.Name, "what comes in is not JSON: %v", err)

@@ -20,6 +20,9 @@ func TestWorkflowIsOneRequest(t *testing.T) {
 	if m, err := client.Workflow(tidy); err != nil || m.Data != nil {
 		t.Errorf("without a value, the request is %v (%v)", m, err)
 	}
+	if m, err := client.Workflow(tidy, []string(nil)); err != nil || m.GetData() != "[]" {
+		t.Errorf("with a slice that is nil, the request is %v (%v)", m, err)
+	}
 	for name, wrong := range map[string]func() (*messages.RunRequest, error){
 		"two values":   func() (*messages.RunRequest, error) { return client.Workflow(tidy, 1, 2) },
 		"no JSON":      func() (*messages.RunRequest, error) { return client.Workflow(tidy, func() {}) },
