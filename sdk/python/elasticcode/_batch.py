@@ -23,6 +23,7 @@ from .result import Result
 MAX_CALLS = 4096  # of one batch, as docs/reference/api.md says
 MAX_BYTES = 512 << 10  # of their arguments together: the node takes 768 KiB in its own writing
 LAST_WORD = 5.0  # seconds for which a process that ends waits until what it sent is durable
+REFUSALS = 10  # the last ones, of which it is told then if it has not asked
 
 
 class Pending:
@@ -82,6 +83,7 @@ class Sender:
         self._more = threading.Condition()
         self._thread: threading.Thread | None = None
         self._submitted = self._sent = 0  # calls
+        self._refusals: collections.deque[tuple[FlowError, int]] = collections.deque(maxlen=REFUSALS)  # and of how many calls
         self._waiters = ThreadPoolExecutor(32, "elasticcode-wait")
 
     def put(self, *some: Pending) -> None:
@@ -121,6 +123,7 @@ class Sender:
                 _send(together)
             except Exception as error:  # whatever it is, somebody waits for it
                 failed = error if isinstance(error, FlowError) else FlowError(f"send a call: {error}")
+                self._refusals.append((failed, sent_now))
                 for pending in together:
                     for sent in pending.results:
                         sent._refused(failed)
@@ -146,6 +149,10 @@ class Sender:
                 self._more.wait(0.1)
             if self._sent < submitted:
                 print(f"elasticcode: {submitted - self._sent} requests were not sent when this process ended", file=sys.stderr)
+            while self._refusals:
+                error, calls = self._refusals.popleft()
+                if not error._heard:
+                    print(f"elasticcode: {'a call was' if calls == 1 else f'{calls} calls were'} not accepted: {error}", file=sys.stderr)
 
 
 def _send(together: list[Pending]) -> None:

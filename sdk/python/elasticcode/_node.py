@@ -12,6 +12,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from types import ModuleType
 
 from . import _wire
 from .errors import FlowError, NotFound, Unreachable
@@ -31,8 +32,9 @@ class Node:
         """Runs a command on this node, and gives what it printed. One that fails raises FlowError."""
         return self._run(_program("flowcli"), *arguments)
 
-    def spawn(self, module: str, *options: str, directory: str | os.PathLike[str] = ".") -> None:
+    def spawn(self, module: str | ModuleType, *options: str, directory: str | os.PathLike[str] = ".") -> None:
         """Serves the functions of a module as they are in a directory, committed or not. options are those of `flowcli spawn`."""
+        module = module if isinstance(module, str) else module.__name__
         source, store = Path(directory).resolve(), self.directory / "code" / module
         store.mkdir(parents=True, exist_ok=True)
         settings = ("user.name=test", "user.email=test@localhost", "commit.gpgSign=false", f"core.hooksPath={os.devnull}")
@@ -52,7 +54,7 @@ class Node:
 
 
 @contextlib.contextmanager
-def node(*modules: str, directory: str | os.PathLike[str] = ".", port: int | None = None) -> Iterator[Node]:
+def node(*modules: str | ModuleType, directory: str | os.PathLike[str] = ".", port: int | None = None) -> Iterator[Node]:
     """Runs a real node that serves these modules of a directory, and removes all of it afterwards.
 
     It needs flow-node and flowcli in PATH, or in the folder that FLOW_BIN names. The node listens on loopback, at

@@ -19,6 +19,8 @@ from ._time import seconds
 class FlowError(Exception):
     """The root of all errors of this package."""
 
+    _heard = False  # the program was given it: of a refusal that it was not, it is told at its end
+
 
 class Refused(FlowError, ValueError):
     """The request cannot be carried out as it is."""

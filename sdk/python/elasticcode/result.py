@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import sys
 import threading
 import time
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
@@ -81,6 +82,7 @@ class Result(Generic[R]):
         """The call's id: it is there once the call is durable."""
         self._durable.wait()
         if self._error is not None and not self._id:
+            self._error._heard = True
             raise self._error
         return self._id
 
@@ -127,9 +129,18 @@ class Result(Generic[R]):
 
     def exception(self, timeout: float | str | None = None) -> FlowError | None:
         """Waits like get(), and gives what the call failed with; None: it has a value."""
-        if self._call is not None or self._error is not None:
-            return self._error
-        timeout = None if timeout is None else _time.seconds(timeout)
+        if self._call is None and self._error is None:
+            try:
+                self._wait(None if timeout is None else _time.seconds(timeout))
+            except KeyboardInterrupt as interrupt:
+                if self._id and sys.version_info >= (3, 11):
+                    interrupt.add_note(f"call {self._id} goes on: Result({self._id!r}) has get() and cancel()")
+                raise
+        if self._error is not None:
+            self._error._heard = True
+        return self._error
+
+    def _wait(self, timeout: float | None) -> None:
         until = None if timeout is None else time.monotonic() + timeout
         left, asked, moving = _wire.TURN, False, _notebook.Moving.of(self)
         with _wire.lent_cpu(blocks=True):
@@ -143,7 +154,6 @@ class Result(Generic[R]):
                     self._fetch(wait)
                     if moving and self._batch is None:  # no workflow is in a batch
                         moving.draw()
-        return self._error
 
     def _fetch(self, wait: float) -> None:
         batch = self._batch  # whoever asks may take it away meanwhile
@@ -261,8 +271,21 @@ class Result(Generic[R]):
         """The events that it waits for now."""
         return [str(e["event"]) for e in self._workflow().get("awaits", ())]
 
+    def wait_for(self, event: str, timeout: float | str | None = None) -> None:
+        """Waits until the workflow has come to an event: before that it takes no answer. If it fails first, that is raised."""
+        until, pause = None if timeout is None else time.monotonic() + _time.seconds(timeout), 0.01
+        while event not in self.awaits:
+            if until is not None and time.monotonic() >= until:
+                raise Timeout(f"workflow {self.id} has not come to the event {event} in time; it goes on")
+            try:
+                error = self.exception(pause if until is None else min(pause, max(until - time.monotonic(), 0.001)))
+            except Timeout:
+                pause = min(2 * pause, 1.0)
+            else:
+                raise error or Refused(f"workflow {self.id} has finished, and waits for no {event}")
+
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
-        """Answers an event that it waits for; path names the part if several wait for the same one."""
+        """Answers an event that it waits for (see wait_for); path names the part if several wait for the same one."""
         self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "data": _values.encode(value)})
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:

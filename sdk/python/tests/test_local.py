@@ -268,6 +268,11 @@ class Mistakes(unittest.TestCase):
         with testing.local(FUNCTIONS):
             self.assertRaisesRegex(Refused, r"J\\udcf6rg.*latin-1", Socket("emit_one"), b"J\xf6rg".decode(errors="surrogateescape"))
 
+    def test_ctrl_c_names_the_call_that_goes_on(self) -> None:
+        with self.assertRaises(KeyboardInterrupt) as raised:
+            Result("17", network=mock.Mock(**{"ask.side_effect": KeyboardInterrupt})).get()
+        self.assertEqual("call 17 goes on" in str(getattr(raised.exception, "__notes__", "")), sys.version_info >= (3, 11))
+
     def test_result_is_pickled_by_its_id(self) -> None:
         self.assertEqual(pickle.loads(pickle.dumps(Result("17"))).id, "17")
 

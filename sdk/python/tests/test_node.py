@@ -70,13 +70,6 @@ def on_sample(part):
     return {**part, **lists, **names, **parts}
 
 
-def awaited(sent, name):
-    """Waits until a workflow waits for an event."""
-    while name not in sent.awaits:
-        if sent.done():
-            raise AssertionError(f"{sent!r} waits for no {name}")
-
-
 @unittest.skipUnless((BIN / "node").exists(), f"there is no {BIN / 'node'}: run make build")
 class Node(unittest.TestCase):
     @classmethod
@@ -214,15 +207,27 @@ class Node(unittest.TestCase):
         sent = self.network.ask("Tasks/ListCalls", {"socket": SAMPLE + "emit_two", "rows": 256})["calls"]
         self.assertIn("last word", [Result(call["id"]).get() for call in sent])
 
+    def test_a_process_is_told_of_a_refusal_that_it_has_not_asked_for(self):
+        program = "from elasticcode import Socket; Socket('asked').submit().exception(); Socket('mistyped').submit()"
+        child = subprocess.run([sys.executable, "-c", program], env={**os.environ, "PYTHONPATH": str(ROOT / "sdk/python")}, capture_output=True, text=True, check=True)
+        self.assertRegex(child.stderr, r"^elasticcode: a call was not accepted: .*mistyped: there is no such socket.*\n$")
+
+    def test_waiting_for_an_event_ends_with_the_workflow(self):
+        sent = pipeline([event("first"), event("second")]).submit(1)
+        self.assertRaisesRegex(TimeoutError, "has not come to the event second", sent.wait_for, "second", "20ms")
+        sent.wait_for("first")
+        sent.refuse("first", "too late")
+        self.assertRaisesRegex(RemoteError, "too late", sent.wait_for, "second")
+
     def test_trees_give_what_the_golden_file_says(self):
         for case in json.loads((ROOT / "messages/tree/testdata/trees.json").read_text("utf-8"))["cases"]:
             with self.subTest(case["name"]):
                 sent = Tree(on_sample(case["tree"])).submit(*([case["input"]] if "input" in case else []))
                 for name, answer in case.get("answers", {}).items():
-                    awaited(sent, name)
+                    sent.wait_for(name)
                     sent.answer(name, answer)
                 for name, reason in case.get("refused", {}).items():
-                    awaited(sent, name)
+                    sent.wait_for(name)
                     sent.refuse(name, reason)
                 if "error" in case:
                     error = sent.exception(60)
@@ -244,13 +249,13 @@ class Node(unittest.TestCase):
     def test_a_workflow_is_held_back_and_run_again(self):
         emit = Socket(SAMPLE + "emit_one")
         sent = pipeline([emit, event("approved", gives="answer"), emit]).submit(1)
-        awaited(sent, "approved")
+        sent.wait_for("approved")
         self.assertEqual(sent.pause(), "running")
         sent.resume()
         sent.refuse("approved", "too late")
         self.assertEqual(sent.exception(60).message, "too late")
         again = sent.rerun()
-        awaited(again, "approved")
+        again.wait_for("approved")
         again.answer("approved", 2)
         self.assertEqual(again.get(60), 2)
         self.assertEqual(again.rerun("2", 3).get(60), 3)
@@ -259,11 +264,11 @@ class Node(unittest.TestCase):
         tree = json.dumps({"name": "asks", "pipeline": [{"event": "approved"}, SAMPLE + "emit_one"]})
         subprocess.run([str(BIN / "flowcli"), "workflow", "save", "-"], input=tree, text=True, check=True, capture_output=True)
         sent = Socket("asks").submit(1)
-        awaited(sent, "approved")
+        sent.wait_for("approved")
         sent.refuse("approved", "too late")
         self.assertEqual(sent.exception(60).message, "too late")
         again = sent.rerun()
-        awaited(again, "approved")
+        again.wait_for("approved")
         again.answer("approved")
         self.assertEqual(again.get(60), 1)
 
