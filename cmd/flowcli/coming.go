@@ -132,6 +132,9 @@ func overrideCure(o *messages.Object) string {
 
 // packageCure says how a module comes to a package that it imports and that is not there. "": that is not what fails.
 func packageCure(o *messages.Object) string {
+	if strings.Contains(o.Message, "Downloading elasticcode-") {
+		return "the index's elasticcode is another package, and workers have this one: take it out of the repository's requirements" + andCommit
+	}
 	_, rest, _ := strings.Cut(o.Message, "ModuleNotFoundError: No module named '")
 	name, _, found := strings.Cut(rest, "'")
 	if !found {

@@ -100,7 +100,7 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 	return d, nil
 }
 
-// moduleOfFile gives the directory from which a file is imported, above the packages that it lies in, and its name there.
+// moduleOfFile gives the directory of a file's project, above the packages that it lies in, and its name as a module.
 func moduleOfFile(file string) (dir, module string) {
 	dir, module = filepath.Dir(file), strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	for dir != filepath.Dir(dir) {
@@ -108,6 +108,9 @@ func moduleOfFile(file string) (dir, module string) {
 			break
 		}
 		dir, module = filepath.Dir(dir), filepath.Base(dir)+"."+module
+	}
+	if filepath.Base(dir) == "src" && filepath.Ext(file) == ".py" { // what says which packages it needs stands above
+		dir = filepath.Dir(dir)
 	}
 	return dir, strings.TrimSuffix(module, ".__init__")
 }
@@ -303,7 +306,7 @@ func modulesAmong(files []string) (modules []string) {
 		for _, file := range files {
 			ending := filepath.Ext(file)
 			if ending != "" && slices.Contains(strings.Fields(endings), ending) && !strings.Contains(file, " ") && !notModules.MatchString(filepath.Base(file)) {
-				modules = append(modules, strings.ReplaceAll(strings.TrimSuffix(file, ending), "/", "."))
+				modules = append(modules, strings.ReplaceAll(strings.TrimSuffix(importedAs(file, files), ending), "/", "."))
 			}
 		}
 		if modules != nil {
@@ -311,6 +314,14 @@ func modulesAmong(files []string) (modules []string) {
 		}
 	}
 	return modules
+}
+
+// importedAs is a file's path from where it is imported: src is such a place too (source/module.go), unless it is a package itself.
+func importedAs(file string, files []string) string {
+	if filepath.Ext(file) != ".py" || slices.Contains(files, "src/__init__.py") {
+		return file
+	}
+	return strings.TrimPrefix(file, "src/")
 }
 
 // listen shows what becomes of calls.

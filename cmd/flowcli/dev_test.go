@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -80,5 +81,16 @@ func TestDevNamesTheFilesThatAreEdited(t *testing.T) {
 	d := &development{dir: "/home/joe/$1"}
 	if got := d.atHome(`File "/data/source/checkouts/256b9f8d/` + strings.Repeat("e8", 20) + `/a/etl.py", line 5`); got != `File "/home/joe/$1/a/etl.py", line 5` {
 		t.Error(got)
+	}
+}
+
+func TestAFileIsAModuleOfItsProject(t *testing.T) {
+	project := t.TempDir()
+	pkg := filepath.Join(project, "src", "etl")
+	if err := errors.Join(os.MkdirAll(pkg, 0o700), os.WriteFile(filepath.Join(pkg, "__init__.py"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if dir, module := moduleOfFile(filepath.Join(pkg, "tasks.py")); dir != project || module != "etl.tasks" {
+		t.Errorf("it is %s of %s", module, dir)
 	}
 }

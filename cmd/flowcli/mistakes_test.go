@@ -46,6 +46,13 @@ func TestGuessesLeadToWhatIsMeant(t *testing.T) {
 	}
 }
 
+func TestOurPackageIsNotThatOfTheIndex(t *testing.T) {
+	failed := processorFailed{&messages.Object{Message: "Collecting elasticcode\n  Downloading elasticcode-0.0.9.tar.gz (2.8 kB)"}}
+	if _, hint := sentence(failed); !strings.Contains(hint, "take it out") {
+		t.Errorf("the hint is %q", hint)
+	}
+}
+
 func TestAFunctionThatWaitsForItsOwnSlotIsTold(t *testing.T) {
 	f := callsIn("running", "queued")
 	f.flow = []*messages.FlowSocket{

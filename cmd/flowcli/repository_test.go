@@ -94,9 +94,11 @@ func TestModulesOfADirectory(t *testing.T) {
 	for files, want := range map[string]string{
 		"hello.py test_hello.py run.sh web/x.js":                 "hello",
 		"lib/orders.mjs orders.test.js vite.config.ts README.md": "lib.orders",
-		"report.sh":   "report",
-		"a.js b.cjs":  "a b",
-		"README.md .": "",
+		"src/etl/tasks.py":             "etl.tasks",
+		"src/__init__.py src/tasks.py": "src.tasks",
+		"report.sh":                    "report",
+		"a.js b.cjs":                   "a b",
+		"README.md .":                  "",
 	} {
 		if got := strings.Join(modulesAmong(strings.Fields(files)), " "); got != want {
 			t.Errorf("of %s the modules are %q, want %q", files, got, want)

@@ -40,6 +40,9 @@ failed, or from the part that --from names; a call with the arguments that it ha
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "%s is a call of %s, and no workflow", id, call.Socket).WithHint("flowcli dead --help")
 			}
 		}
+		if state := stateOf(call); state == "finished" || !hasEnded(call) {
+			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "it is %s, and has not failed", state).WithHint("a new call: flowcli run %s …; those that failed: flowcli ls dead", call.Socket)
+		}
 		sent, err := net.RedriveDead(cmd.Context(), []string{id}, c.asUser)
 		if err != nil {
 			return err

@@ -11,5 +11,6 @@ func TestACallThatFailedIsRunAgain(t *testing.T) {
 	f.calls[2].Owner = "joe"
 	wants(t, s.run("rerun", "last"), 0, "call of "+id+"\n")
 	complains(t, s.run("rerun", id, "--from", "1"), 2, "is a call of", "no workflow")
+	complains(t, s.run("rerun", f.calls[0].Id), 4, "has not failed", "flowcli run "+doThis)
 	complains(t, s.run("rerun"), 2, "say which one")
 }
