@@ -26,7 +26,7 @@ func (g *Group) SnapshotBehindBarrier() error {
 	if err := r.Barrier(0).Error(); err != nil {
 		return err
 	}
-	return g.snapshot(r)
+	return g.snapshot(r, g.guard.sizes.entries(g.store.config.TrailingBytes))
 }
 
 // CutToSnapshot cuts the log up to the replica's own snapshot, as earlier releases did.

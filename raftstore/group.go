@@ -58,6 +58,7 @@ type Group struct {
 	beats     *heartbeats
 	reads     reads
 	room      room
+	cutting   sync.Mutex // held over a snapshot: raft has one setting for how much of the log stays
 
 	raft      atomic.Pointer[raft.Raft]
 	transport atomic.Pointer[transport] // of the raft that runs; nil: none does

@@ -124,7 +124,7 @@ func (g *Group) takeSnapshots(r *run) {
 		case <-r.stop:
 			return
 		}
-		if err := g.snapshot(r.raft); err == nil {
+		if err := g.snapshot(r.raft, g.guard.sizes.entries(g.store.config.TrailingBytes)); err == nil {
 			continue
 		}
 		select {
@@ -135,9 +135,12 @@ func (g *Group) takeSnapshots(r *run) {
 	}
 }
 
-func (g *Group) snapshot(r *raft.Raft) error {
+// snapshot takes one, and cuts the log up to some entries before its end.
+func (g *Group) snapshot(r *raft.Raft, trailing uint64) error {
+	g.cutting.Lock()
+	defer g.cutting.Unlock()
 	c := r.ReloadableConfig()
-	c.TrailingLogs = g.guard.sizes.entries(g.store.config.TrailingBytes)
+	c.TrailingLogs = trailing
 	if err := r.ReloadConfig(c); err != nil {
 		return err
 	}

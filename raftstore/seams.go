@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -72,6 +73,13 @@ type KV interface {
 	Close() error
 }
 
+// Purger is a KV whose files keep what was overwritten or deleted.
+type Purger interface {
+	// Purge rewrites the files of a range without that. It waits until the snapshots
+	// that are open have been closed, and calls renew meanwhile to ask for it.
+	Purge(ctx context.Context, r Range, renew func()) error
+}
+
 // Batch is one atomic change of a KV. The store owns its memory afterwards.
 type Batch struct {
 	Erase  []Range // erased before the writes
@@ -108,6 +116,13 @@ type Logs interface {
 type LogStore interface {
 	raft.LogStore
 	Close() error
+}
+
+// Rewriter is a LogStore whose files keep entries that were cut.
+type Rewriter interface {
+	// Rewrite makes the files anew, of the entries that the log has. Nothing else
+	// may use the log meanwhile.
+	Rewrite() error
 }
 
 // StableStore keeps a few small values. Set returns when they are on disk.

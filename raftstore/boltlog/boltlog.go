@@ -24,8 +24,9 @@ func (Logs) Kind() string { return "bolt" }
 // Open opens log.db and stable.db. They are two files, so that damage to one
 // does not take back what the other remembers of it.
 func (Logs) Open(_ messages.GroupID, dir string, create bool) (raftstore.LogStore, raftstore.StableStore, error) {
-	log, err := open(filepath.Join(dir, "log.db"), create)
-	if err != nil {
+	log := &store{path: filepath.Join(dir, "log.db")}
+	var err error
+	if log.BoltStore, err = open(log.path, create); err != nil {
 		return nil, nil, err
 	}
 	stable, err := OpenStable(dir, create)

@@ -21,6 +21,7 @@ var formats = []pebble.FormatMajorVersion{
 	pebble.FormatValueSeparation, // 4
 	pebble.FormatValueSeparation, // 5
 	pebble.FormatValueSeparation, // 6
+	pebble.FormatValueSeparation, // 7
 }
 
 // formatOf is the format of a feature level. A level without one has that before it.

@@ -32,6 +32,9 @@ type Store struct {
 	closed bool           // nothing enters any more
 	ending chan struct{}  // closed with it: flushes that wait for room on the disk give up
 	inside sync.WaitGroup // operations and open snapshots: Pebble must not be closed under them
+
+	taken     uint64              // snapshots so far
+	snapshots map[uint64]struct{} // the numbers of those that are open
 }
 
 var errClosed = errors.New("state store is closed")
@@ -118,7 +121,7 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 		cache.Unref()
 		return nil, fmt.Errorf("open state store %s: %w", dir, failure(err))
 	}
-	return &Store{db: db, cache: cache, kinds: kinds, ending: make(chan struct{}), readOnly: readOnly}, nil
+	return &Store{db: db, cache: cache, kinds: kinds, ending: make(chan struct{}), readOnly: readOnly, snapshots: map[uint64]struct{}{}}, nil
 }
 
 // diskFull slows Pebble down, which tries a flush that failed again at once and

@@ -15,7 +15,12 @@ func (s *Store) Snapshot() raftstore.Snapshot {
 	if err := s.enter(); err != nil {
 		return unreadable{err}
 	}
-	return &snapshot{store: s, of: s.db.NewSnapshot()}
+	s.mu.Lock()
+	s.taken++
+	number := s.taken
+	s.snapshots[number] = struct{}{}
+	s.mu.Unlock()
+	return &snapshot{store: s, number: number, of: s.db.NewSnapshot()}
 }
 
 // unreadable is the snapshot of a closed store.
@@ -32,8 +37,9 @@ func (u unreadable) Rest()        {}
 func (u unreadable) Close() error { return nil }
 
 type snapshot struct {
-	store *Store
-	of    *pebble.Snapshot
+	store  *Store
+	number uint64
+	of     *pebble.Snapshot
 
 	mu   sync.Mutex
 	idle *pebble.Iterator // left by the last scan: making one costs more than moving it
@@ -129,6 +135,9 @@ func (s *snapshot) rest() error {
 
 func (s *snapshot) Close() error {
 	err := errors.Join(s.rest(), s.of.Close())
+	s.store.mu.Lock()
+	delete(s.store.snapshots, s.number)
+	s.store.mu.Unlock()
 	s.store.inside.Done()
 	return err
 }

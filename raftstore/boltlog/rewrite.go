@@ -1,0 +1,73 @@
+package boltlog
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+)
+
+// store is a log that can be written anew: bbolt leaves what is deleted in its free pages.
+type store struct {
+	*raftboltdb.BoltStore
+	path string
+}
+
+// rewriteBatch is how many entries one transaction copies.
+const rewriteBatch = 64
+
+// Rewrite copies the entries into a new file, which then takes the place of the old one. A crash leaves one of the
+// two there, whole.
+func (s *store) Rewrite() error {
+	next := s.path + ".next"
+	if err := os.RemoveAll(next); err != nil {
+		return err
+	}
+	fresh, err := open(next, true)
+	if err != nil {
+		return err
+	}
+	if err = s.copyTo(fresh); err == nil {
+		err = os.Rename(next, s.path)
+	}
+	if err != nil {
+		return errors.Join(err, fresh.Close(), os.Remove(next))
+	}
+	old := s.BoltStore
+	s.BoltStore = fresh
+	return errors.Join(old.Close(), syncDir(filepath.Dir(s.path)))
+}
+
+func (s *store) copyTo(to *raftboltdb.BoltStore) error {
+	first, err := s.FirstIndex()
+	if err != nil || first == 0 {
+		return err
+	}
+	last, err := s.LastIndex()
+	if err != nil {
+		return err
+	}
+	for from := first; from <= last; from += rewriteBatch {
+		batch := make([]*raft.Log, min(rewriteBatch, last-from+1))
+		for i := range batch {
+			batch[i] = new(raft.Log)
+			if err := s.GetLog(from+uint64(i), batch[i]); err != nil {
+				return err
+			}
+		}
+		if err := to.StoreLogs(batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func syncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}

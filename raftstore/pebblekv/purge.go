@@ -1,0 +1,67 @@
+package pebblekv
+
+import (
+	"context"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// askAgain is how long Purge waits for snapshots to be closed before it asks again.
+const askAgain = 50 * time.Millisecond
+
+// Purge rewrites the tables of a range without the values that were overwritten or deleted.
+func (s *Store) Purge(ctx context.Context, r raftstore.Range, renew func()) error {
+	if err := s.enter(); err != nil {
+		return err
+	}
+	defer s.inside.Done()
+	// A compaction keeps each value that an open snapshot can see.
+	if err := s.outlast(ctx, renew); err != nil {
+		return err
+	}
+	// Pebble moves a table down as it is unless another one overlaps it (compactionKindMove in its compaction.go), and
+	// leaves those of the last level alone. To delete range keys, of which there are none, changes nothing and
+	// overlaps all.
+	if err := s.Flush(); err != nil {
+		return err
+	}
+	if err := s.db.RangeKeyDelete(r.From, r.To, pebble.NoSync); err != nil {
+		return err
+	}
+	if err := s.db.Compact(ctx, r.From, r.To, false); err != nil {
+		return err
+	}
+	// The old tables stay on the disk while a snapshot's iterator has them open.
+	return s.outlast(ctx, renew)
+}
+
+// outlast returns when the snapshots that are open now have been closed.
+func (s *Store) outlast(ctx context.Context, renew func()) error {
+	s.mu.Lock()
+	last := s.taken
+	s.mu.Unlock()
+	for renew(); s.openUpTo(last); renew() {
+		select {
+		case <-time.After(askAgain):
+		case <-s.ending:
+			return errClosed
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+func (s *Store) openUpTo(last uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for number := range s.snapshots {
+		if number <= last {
+			return true
+		}
+	}
+	return false
+}
