@@ -40,7 +40,9 @@ package messages
 //	   origins: steps name the call whose result came in; failures keep an exception's arguments, and where a step ran
 //	   large trees: parts that fit no command go ahead of it as a large value
 //	   views: the model keeps where sockets are drawn, and earlier texts of functions
-const FeatureLevel = 6
+//	7  paths: a processor keeps its path over HTTP against those that ask for it later
+//	   closing: partitions are told of no credentials in clear, and a closed network cuts the log that has some
+const FeatureLevel = 7
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
 const LevelAccess = 2
@@ -147,3 +149,10 @@ const LevelLargeTrees = 6
 
 // LevelViews is the level from which on the model keeps where sockets are drawn, and earlier texts of functions.
 const LevelViews = 6
+
+// LevelPaths is the level from which on the model keeps since when each processor has its path over HTTP.
+const LevelPaths = 7
+
+// LevelClosing is the level from which on partitions are told of no credentials in clear, and the model notes that its
+// log is from a release that wrote some.
+const LevelClosing = 7

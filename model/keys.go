@@ -26,6 +26,8 @@ import (
 //	m/x/ id                        a node that was removed: the index(8) of the entry that did so
 //	m/v/ id                        where a socket is drawn, view by view
 //	m/w/ id / index(8) function    a text that was put in the place of a processor's function
+//	m/p/ id                        the index(8) of the entry that gave a processor its path over HTTP
+//	m/y                            the index(8) of the entry before which the log may have credentials in clear
 const (
 	objects       = "m/o/"
 	names         = "m/n/"
@@ -44,6 +46,8 @@ const (
 	auditCount    = "m/k"
 	drawnAt       = "m/v/"
 	texts         = "m/w/"
+	endpointSince = "m/p/"
+	clearBefore   = "m/y"
 	pathSeparator = "/"
 )
 

@@ -56,6 +56,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 				WithHint("start it with a newer version, or delete it if it does not come back")
 		}
 	}
+	c.noteEarlierLog(o.GetNetwork().FeatureLevel, m.Level)
 	o.GetNetwork().FeatureLevel = m.Level
 	c.save(o)
 	for p := messages.Meta + 1; p <= messages.GroupID(o.GetNetwork().Partitions); p++ {

@@ -160,6 +160,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 	if FeatureLevel(c) >= messages.LevelPins {
 		configuration.Code = codeOf(p)
 		configuration.Code.Restarted = 0
+		configuration.Code.Gitrepo = addressToTell(c, o.Id, p.Gitrepo)
 	}
 	if pending && o.Status == Running {
 		configuration.Message = "" // it is about code that no call waits for

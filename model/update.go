@@ -200,7 +200,7 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 // once, and its deployments start again where that is due.
 func (c *change) updateProcessor(old, fresh *messages.Object, m *messages.Update) {
 	before, after := old.GetProcessor(), fresh.GetProcessor()
-	serving, wanted := servingCode(before), codeOf(after)
+	serving, wanted := c.sealedLike(servingCode(before), after), codeOf(after)
 	asked := slices.Contains(m.Fields, "requested_status") || slices.Contains(m.Fields, "enabled")
 	if asked || len(m.Functions) > 0 || !sameCode(codeOf(before), wanted) {
 		after.GivenUp = false

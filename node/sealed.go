@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/model"
 )
@@ -14,6 +15,7 @@ import (
 type sealedSource struct {
 	codeSource
 	unseal func(ctx context.Context, purpose string, sealed []byte) ([]byte, error)
+	toRead func(address string) (string, error) // for an address that a partition was told without its credentials
 }
 
 func (s sealedSource) Inspect(ctx context.Context, p *messages.Processor) (string, []*messages.Function, error) {
@@ -25,6 +27,14 @@ func (s sealedSource) Inspect(ctx context.Context, p *messages.Processor) (strin
 }
 
 func (s sealedSource) Prepare(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {
+	if model.NamesProcessor(p.GetGitrepo()) {
+		address, err := s.toRead(p.Gitrepo)
+		if err != nil {
+			return messages.Environment{}, err
+		}
+		p = proto.CloneOf(p)
+		p.Gitrepo = address
+	}
 	opened, err := s.open(ctx, p)
 	if err != nil {
 		return messages.Environment{}, err
@@ -47,6 +57,10 @@ func (s sealedSource) open(ctx context.Context, p *messages.Processor) (*message
 	p = proto.CloneOf(p)
 	p.Gitrepo = model.WithCredentials(rest, string(credentials))
 	return p, nil
+}
+
+func (n *Node) addressToRead(address string) (string, error) {
+	return see(n, func(view kv.View) string { return model.AddressToRead(view, address) })
 }
 
 // Repositories gives where code may come from, as this node's model has it.

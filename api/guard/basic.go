@@ -71,7 +71,7 @@ func (g *Guard) processor(name string) (o *messages.Object) {
 
 // check says whether a password is the one that a processor keeps, and remembers a right one: a hash takes 0.1 s.
 func (l *logins) check(kept, password string) bool {
-	text, hashed := strings.CutPrefix(kept, keptHash)
+	text, hashed := strings.CutPrefix(kept, model.HashedPassword)
 	hash, _ := base64.RawStdEncoding.DecodeString(text) // what cannot be read fits no password
 	ok := isPassword(password, append([]byte{argonForm}, hash...))
 	if !hashed && kept != "" { // an earlier release kept it in clear

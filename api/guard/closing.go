@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -39,7 +38,7 @@ func (s service) CheckClosing(ctx context.Context, _ *connect.Request[messages.C
 	processors, owners, err := s.beforeClosing(ctx)
 	answer.Owners = owners
 	for _, o := range processors {
-		password, address := inClear(o.GetProcessor())
+		password, address := model.InClear(o.GetProcessor())
 		if password {
 			answer.Clear = append(answer.Clear, &messages.ClosingNote{Processor: o.Name, What: "its password"})
 		}
@@ -48,12 +47,6 @@ func (s service) CheckClosing(ctx context.Context, _ *connect.Request[messages.C
 		}
 	}
 	return rpc.Respond(answer, err)
-}
-
-// inClear says which credentials of a processor an earlier release has kept as they were typed.
-func inClear(p *messages.Processor) (password, address bool) {
-	_, given := model.Credentials(p.Gitrepo)
-	return p.Password != "" && !strings.HasPrefix(p.Password, keptHash), given != ""
 }
 
 // beforeClosing gives all processors, and the owners of objects who are to become users.
@@ -107,7 +100,7 @@ func (g *Guard) conceal(ctx context.Context, o *messages.Object) error {
 	if address != was.Gitrepo {
 		update.Fields = append(update.Fields, "processor.gitrepo")
 	}
-	if password, _ := inClear(was); password {
+	if password, _ := model.InClear(was); password {
 		p.Password, update.Fields = keptPassword(was.Password), append(update.Fields, "processor.password")
 	}
 	if len(update.Fields) == 0 || o.Status == model.Deleting {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/argon2"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/model"
 )
 
 // How passwords are hashed: by what RFC 9106 and OWASP name for a server that has little memory
@@ -47,14 +48,11 @@ func hashPassword(password string) ([]byte, error) {
 	return append(append([]byte{argonForm}, salt...), argon(password, salt)...), nil
 }
 
-// keptHash begins the hash of a processor's password.
-const keptHash = "argon2id:"
-
 // keptPassword is what the log has of a processor's password, which may be of any length.
 func keptPassword(password string) string {
 	salt := make([]byte, saltBytes)
 	rand.Read(salt)
-	return keptHash + base64.RawStdEncoding.EncodeToString(append(salt, argon(password, salt)...))
+	return model.HashedPassword + base64.RawStdEncoding.EncodeToString(append(salt, argon(password, salt)...))
 }
 
 func argon(password string, salt []byte) []byte {
