@@ -33,3 +33,24 @@ func TestOnlyThoseWhoMayDoAllSetPathsThatAreNotServed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOlderProcessorTakesNoPathThatIsInUse(t *testing.T) {
+	s := access(t, nil)
+	served := func() string {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+"/orders", nil)
+		request.Header.Set("Authorization", "Bearer "+tokenOf("admin"))
+		_, document, _ := s.Send(request)
+		info, _ := document["info"].(map[string]any)
+		title, _ := info["title"].(string)
+		return title
+	}
+	for _, step := range []struct{ method, request, served string }{
+		{"Objects/Create", `{"object": {"kind": "KIND_PROCESSOR", "name": "later", "processor": {"gitrepo": "file:///repo", "module": "pyfi.processors.sample", "endpoint": "/orders"}}}`, "later"},
+		{"Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "proc1", "object": {"processor": {"endpoint": "/orders"}}, "fields": ["processor.endpoint"]}`, "later"},
+		{"Objects/Delete", `{"kind": "KIND_PROCESSOR", "name": "later"}`, "proc1"},
+	} {
+		if status, body := s.post(step.method, step.request, tokenOf("admin")); status != http.StatusOK || served() != step.served {
+			t.Errorf("after %s (%d %s) %q is served, want %s", step.method, status, body, served(), step.served)
+		}
+	}
+}

@@ -45,6 +45,7 @@ func (c *change) save(o *messages.Object) {
 	if o.Kind == messages.Kind_KIND_PROCESSOR && (old == nil || old.Status != o.Status) {
 		c.noteStatus(o)
 	}
+	c.noteEndpoint(old, o)
 	c.Set(objectKey(o.Kind, o.Id), encode(o))
 }
 
@@ -79,6 +80,7 @@ func (c *change) remove(o *messages.Object) {
 	if o.Kind == messages.Kind_KIND_PROCESSOR {
 		c.dropHistory(o.Id)
 		c.dropTexts(o.Id)
+		c.noteEndpoint(o, nil)
 	}
 	if o.Kind == messages.Kind_KIND_SOCKET {
 		c.Delete(path(drawnAt, o.Id))

@@ -7,7 +7,6 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 
@@ -38,6 +37,7 @@ func New(reads *backend.Reader, guard *guard.Guard, api http.Handler) *Service {
 // endpoint is a processor at a path.
 type endpoint struct {
 	path      string
+	place     int // among all, by when they got their paths
 	processor *messages.Object
 	functions []function // by name
 }
@@ -48,39 +48,19 @@ type function struct {
 	parameters        []*messages.Object
 }
 
-// Path is where a processor is served; empty: nowhere.
-func Path(o *messages.Object) string {
-	p := o.GetProcessor()
-	path := strings.Trim(p.GetEndpoint(), "/")
-	switch {
-	case path == "" && !p.GetHasapi():
-		return ""
-	case path == "":
-		path = o.GetName()
-	}
-	return "/" + path
-}
-
 // Serve answers a request for an endpoint; false: there is none at its path.
 func (s *Service) Serve(w http.ResponseWriter, r *http.Request) bool {
 	all, err := s.all(r.Context())
 	if err != nil || len(all) == 0 {
 		return false
 	}
-	path := strings.TrimRight(r.URL.Path, "/")
-	for rest := ""; path != ""; {
-		if e := all[path]; e != nil {
-			return s.serve(w, r, e, strings.Split(rest, "/"))
-		}
-		cut := strings.LastIndexByte(path, '/')
-		path, rest = path[:cut], strings.TrimSuffix(path[cut+1:]+"/"+rest, "/")
-	}
-	return false
+	e, rest := route(all, r.Method, r.URL.Path)
+	return e != nil && s.serve(w, r, e, rest)
 }
 
 // serve answers what comes behind an endpoint's path: nothing, a function, or one with the id of a call.
 func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, rest []string) bool {
-	if rest[0] == "" || rest[0] == "openapi.json" {
+	if isDocument(rest[0]) {
 		if !allows(w, r, http.MethodGet) {
 			return true
 		}
@@ -89,7 +69,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, res
 		}
 		return true
 	}
-	at := slices.IndexFunc(e.functions, func(f function) bool { return f.name == rest[0] })
+	at := e.index(rest[0])
 	switch {
 	case len(rest) > 2:
 		return false
@@ -144,9 +124,10 @@ func (s *Service) all(ctx context.Context) (map[string]*endpoint, error) {
 	changed := s.reads.Changed() // before the reading that is kept under it
 	found := map[string]*endpoint{}
 	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
-		for o := range each(view, messages.Kind_KIND_PROCESSOR, model.Filter{}) {
-			if path := Path(o); path != "" && !nodesOwn(path) && (found[path] == nil || o.Created < found[path].processor.Created) {
+		for place, o := range model.Endpoints(view) {
+			if path := model.EndpointPath(o); !nodesOwn(path) && found[path] == nil {
 				found[path] = read(view, path, o)
+				found[path].place = place
 			}
 		}
 		return nil

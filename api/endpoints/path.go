@@ -1,6 +1,7 @@
 package endpoints
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
@@ -9,18 +10,18 @@ import (
 	"github.com/elasticcode/flow/model"
 )
 
-// CheckPaths refuses paths at which processors would not be reached, or would take another's requests. changed has
+// CheckPaths refuses paths at which processors would not be reached. changed has
 // processors by id as they are about to be; nil: deleted. A path that stays as it is passes.
 func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
 	taken, before := map[string]string{}, map[string]string{}
-	for o := range each(view, messages.Kind_KIND_PROCESSOR, model.Filter{}) {
-		before[o.Id] = Path(o)
-		if now, changes := changed[o.Id]; !changes || Path(now) == Path(o) {
-			taken[Path(o)] = o.Name
+	for _, o := range model.Endpoints(view) {
+		before[o.Id] = model.EndpointPath(o)
+		if now, changes := changed[o.Id]; !changes || model.EndpointPath(now) == before[o.Id] {
+			taken[before[o.Id]] = cmp.Or(taken[before[o.Id]], o.Name)
 		}
 	}
 	for id, o := range changed {
-		at := Path(o)
+		at := model.EndpointPath(o)
 		refusal := func(kind messages.KindError, reason string) error {
 			return messages.Errorf(kind, "serve processor", o.Name, "%s", reason).WithHint("choose another with --endpoint, like /shop/orders")
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/elasticcode/flow/model"
 )
 
-// refusePaths refuses a command that gives a processor a path over HTTP which it cannot have. That keeps users from
-// taking each other's requests. Those who may do everything are not refused: their scripts may set any text there.
+// refusePaths refuses a command that gives a processor a path over HTTP at which it would not be served.
+// Those who may do everything are not refused: their scripts may set any text there.
 func (o *Service) refusePaths(ctx context.Context, command proto.Message) error {
 	var changes []*messages.ModelChange
 	switch m := command.(type) {
@@ -25,7 +25,7 @@ func (o *Service) refusePaths(ctx context.Context, command proto.Message) error 
 		changes = m.Changes
 	}
 	if !slices.ContainsFunc(changes, func(c *messages.ModelChange) bool {
-		return endpoints.Path(c.GetCreate().GetObject()) != "" || len(pathFields(c.GetUpdate())) > 0
+		return model.EndpointPath(c.GetCreate().GetObject()) != "" || len(pathFields(c.GetUpdate())) > 0
 	}) || o.guard.MayAll(ctx) {
 		return nil
 	}

@@ -76,8 +76,8 @@ func (c *cli) warnOfSharedPath(ctx context.Context, processor *messages.Object) 
 		if err != nil {
 			return
 		}
-		if path := endpointPath(other); other.Name != processor.Name && path == endpointPath(processor) {
-			c.notef("processor %s has the path /%s too, and only the oldest is served there: choose another with --endpoint", other.Name, path)
+		if path := endpointPath(other); other.Name != processor.Name && other.Status != "deleting" && path == endpointPath(processor) {
+			c.notef("processor %s has the path /%s too, and the one that had it first is served there: choose another with --endpoint", other.Name, path)
 			return
 		}
 	}
