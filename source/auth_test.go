@@ -124,7 +124,7 @@ func (h *sshHost) agentWithAnotherKey() {
 	go accept(l, func(conn net.Conn) { _ = agent.ServeAgent(ring, conn) })
 }
 
-// serveGit runs git-upload-pack for who asks for it.
+// serveGit runs git-upload-pack for who asks for it, and answers git-lfs-authenticate with what it was asked.
 func serveGit(conn net.Conn, c *ssh.ServerConfig) {
 	_, channels, requests, err := ssh.NewServerConn(conn, c)
 	if err != nil {
@@ -139,6 +139,13 @@ func serveGit(conn net.Conn, c *ssh.ServerConfig) {
 		go func() {
 			for r := range requests {
 				var line struct{ Text string }
+				if ssh.Unmarshal(r.Payload, &line) == nil && strings.HasPrefix(line.Text, "git-lfs-authenticate ") {
+					_ = r.Reply(true, nil)
+					fmt.Fprintf(channel, `{"href": "https://127.0.0.1/lfs", "header": {"Asked": %q}}`, line.Text)
+					_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{}))
+					channel.Close()
+					continue
+				}
 				if r.Type != "exec" || ssh.Unmarshal(r.Payload, &line) != nil || !strings.HasPrefix(line.Text, "git-upload-pack '") {
 					_ = r.Reply(r.Type == "env", nil)
 					continue

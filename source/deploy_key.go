@@ -2,8 +2,10 @@ package source
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -52,6 +54,40 @@ func (k *deployKey) ClientConfig() (*ssh.ClientConfig, error) {
 		}
 	}
 	return c, nil
+}
+
+// run gives what a command prints on a host, up to maxAnswer bytes.
+func (k *deployKey) run(ctx context.Context, hostPort, command string) ([]byte, error) {
+	config, err := k.ClientConfig()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", hostPort)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	secured, channels, requests, err := ssh.NewClientConn(conn, hostPort, config)
+	if err != nil {
+		return nil, err
+	}
+	session, err := ssh.NewClient(secured, channels, requests).NewSession()
+	if err != nil {
+		return nil, err
+	}
+	printed, err := session.StdoutPipe()
+	if err == nil {
+		err = session.Start(command)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out, err := io.ReadAll(io.LimitReader(printed, maxAnswer))
+	if err != nil || len(out) == maxAnswer {
+		return out, err
+	}
+	return out, session.Wait()
 }
 
 func (k *deployKey) knows(_ string, _ net.Addr, shown ssh.PublicKey) error {

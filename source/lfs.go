@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -203,18 +205,9 @@ func (l lfs) server(ctx context.Context) (lfsAction, error) {
 		u.User = nil
 		return lfsAction{Href: strings.TrimSuffix(u.String(), ".git") + ".git/info/lfs"}, nil
 	}
-	if l.address.deploy != nil { // the ssh program would offer the keys of the node's user instead
-		return lfsAction{}, errors.New("they are not fetched with a deploy key: use the repository's https:// address and a token")
-	}
-	host, port, path := l.address.ssh()
-	args := []string{"-o", "BatchMode=yes"}
-	if port != "" {
-		args = append(args, "-p", port)
-	}
-	cmd := exec.CommandContext(ctx, "ssh", append(args, "--", host, "git-lfs-authenticate '"+strings.ReplaceAll(path, "'", `'\''`)+"' download")...)
-	ownGroup(cmd)
+	host, _, path := l.address.ssh()
 	var answer lfsAction
-	out, err := cmd.Output()
+	out, err := l.address.runOnHost(ctx, "git-lfs-authenticate '"+strings.ReplaceAll(path, "'", `'\''`)+"' download")
 	if err == nil {
 		err = json.Unmarshal(out, &answer)
 	}
@@ -222,6 +215,24 @@ func (l lfs) server(ctx context.Context) (lfsAction, error) {
 		return answer, fmt.Errorf("ask %s for its LFS server: %w", host, err)
 	}
 	return answer, nil
+}
+
+// runOnHost gives what a command prints on the host of an ssh address.
+func (a address) runOnHost(ctx context.Context, command string) ([]byte, error) {
+	host, port, _ := a.ssh()
+	if a.deploy != nil { // the ssh program would offer the keys of the node's user instead
+		if _, err := a.auth(); err != nil { // it tells the key its user
+			return nil, err
+		}
+		return a.deploy.run(ctx, net.JoinHostPort(host[strings.LastIndex(host, "@")+1:], cmp.Or(port, "22")), command)
+	}
+	args := []string{"-o", "BatchMode=yes"}
+	if port != "" {
+		args = append(args, "-p", port)
+	}
+	cmd := exec.CommandContext(ctx, "ssh", append(args, "--", host, command)...)
+	ownGroup(cmd)
+	return cmd.Output()
 }
 
 // request makes a request, and gives the answer's body when it succeeds.

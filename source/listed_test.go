@@ -74,7 +74,20 @@ func TestADeployKeyNeedsNothingOfTheNodesUser(t *testing.T) {
 	if err := resolve(h, h); err != nil {
 		t.Error(err)
 	}
+	lfsServer := func() (lfsAction, error) {
+		a, err := s.admitted(t.Context(), "ssh://git@"+h.address+"/team/x")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lfs{address: a}.server(t.Context())
+	}
+	if told, err := lfsServer(); err != nil || told.Header["Asked"] != "git-lfs-authenticate '/team/x' download" {
+		t.Errorf("the server of LFS: %v, %v", told, err)
+	}
 	refused(t, resolve(h, other), messages.Unavailable, "--host-key")
+	if _, err := lfsServer(); err == nil || !strings.Contains(err.Error(), "--host-key") {
+		t.Errorf("a host with another key names the server of LFS: %v", err)
+	}
 	refused(t, resolve(other, h), messages.Unavailable, "authenticate")
 }
 
