@@ -1,6 +1,9 @@
 package access
 
 import (
+	"maps"
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
@@ -90,7 +93,7 @@ var methods = map[string]Rule{
 	steers + "Pause":  call[*messages.SteerRequest](CancelTask),
 	steers + "Resume": call[*messages.SteerRequest](CancelTask),
 	steers + "Answer": asks(func(m *messages.AnswerRequest) []Need {
-		return []Need{{Any: []Right{CancelTask}, Call: m.Id, Event: m.Event, Own: true}}
+		return []Need{{Any: []Right{RunTask}, Call: m.Id, Answers: true, Event: m.Event, Own: true}}
 	}),
 
 	objects + "Create":  asks(create),
@@ -168,6 +171,9 @@ var paths = map[string]Rule{
 	Profiles:   {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{All}}} }},
 	"/metrics": {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{"READ_NODE"}}} }},
 }
+
+// Paths are those that are no methods.
+func Paths() []string { return slices.Sorted(maps.Keys(paths)) }
 
 // Of gives the rule of a method, by its procedure, or of another path. ok is false for what has none.
 func Of(path string) (r Rule, ok bool) {

@@ -18,8 +18,9 @@ type Need struct {
 	// Run is the id of a run that is to get more calls, which takes that one of its calls may be seen.
 	Run string
 
-	// Event is the name of one that is answered. RUN_TASK on event:NAME is enough for that, too.
-	Event string
+	// Answers says that an event of the workflow is answered: the right is asked for on event:NAME, and not on sockets.
+	Answers bool
+	Event   string
 
 	// Gives are grants that the request hands on: whoever asks has to have them.
 	Gives []Grant

@@ -108,10 +108,12 @@ func (u *User) instead(right Right) string {
 // EventPrefix begins the patterns that name events of workflows.
 const EventPrefix = "event:"
 
-// Answers says whether a user may answer an event in anybody's workflow, and why. Only a grant that names events
-// counts: the right to run everything is no right to approve.
+// Answers says whether a user may answer an event in anybody's workflow, and why. Only ALL and grants that name
+// events count: the right to run everything is no right to approve.
 func (u *User) Answers(event string) (ok bool, why string) {
 	approver := *u
-	approver.Grants = slices.DeleteFunc(slices.Clone(u.Grants), func(g Grant) bool { return !strings.HasPrefix(g.On, EventPrefix) })
+	approver.Grants = slices.DeleteFunc(slices.Clone(u.Grants), func(g Grant) bool {
+		return !strings.HasPrefix(g.On, EventPrefix) && (g.Right != All || g.On != "")
+	})
 	return approver.Has(RunTask, EventPrefix+event)
 }

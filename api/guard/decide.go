@@ -45,6 +45,9 @@ func (g *Guard) hasEach(ctx context.Context, who *identity, needs []access.Need)
 
 // has says why somebody may not have what a request needs; nil: they may.
 func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error {
+	if need.Answers {
+		return g.answers(ctx, who, need)
+	}
 	rights := need.Any
 	if len(rights) == 0 {
 		rights = []access.Right{access.All}
@@ -56,11 +59,6 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 	}
 	if need.Own && need.Kind == messages.Kind_KIND_USER && need.Name == who.Name {
 		return nil
-	}
-	if need.Event != "" {
-		if ok, _ := who.Answers(need.Event); ok {
-			return nil
-		}
 	}
 	if need.Run != "" {
 		return g.joins(ctx, who, need.Run)

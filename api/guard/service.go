@@ -130,7 +130,7 @@ func (s service) Can(ctx context.Context, request *connect.Request[messages.CanR
 	}
 	answer := &messages.CanResponse{}
 	answer.Allowed, answer.Why = who.may(grant.Right, on, true)
-	if event, ok := strings.CutPrefix(m.On, access.EventPrefix); ok && grant.Right == access.RunTask && !who.mayAll() {
+	if event, ok := strings.CutPrefix(m.On, access.EventPrefix); ok && grant.Right == access.RunTask {
 		answer.Allowed, answer.Why = who.Answers(event)
 	}
 	if !answer.Allowed && who.Lost(grant.Right, on.names...) == nil && !who.Narrowed(grant.Right, on.names...) {

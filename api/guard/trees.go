@@ -61,3 +61,25 @@ func (g *Guard) hasOne(ctx context.Context, who *identity, need access.Need, wor
 	}
 	return refusal(who, need, one, why)
 }
+
+// answers says why somebody may not answer an event of a workflow; nil: they may. Rights on the workflow's sockets do not
+// count: whoever may run or cancel its steps has not been asked to approve them.
+func (g *Guard) answers(ctx context.Context, who *identity, need access.Need) error {
+	ok, why := who.Answers(need.Event)
+	if ok {
+		return nil
+	}
+	s, err := g.callOf(ctx, who, need.Call)
+	if err != nil {
+		return err
+	}
+	s.names = []string{access.EventPrefix + need.Event}
+	owns := s.there && s.owner == who.Name && s.made >= who.since
+	if owns && who.Lost(access.RunTask, s.names...) == nil && !who.Narrowed(access.RunTask, s.names...) {
+		return nil
+	}
+	if !s.seen {
+		return refusal(who, need, s, why)
+	}
+	return messages.Errorf(messages.Denied, "answer", s.title, "%s", why).WithHint("%s", who.giveHint(access.RunTask, s.names))
+}
