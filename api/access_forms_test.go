@@ -3,48 +3,132 @@ package api_test
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"compress/gzip"
+	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strconv"
 	"strings"
-	"testing"
 
 	"connectrpc.com/connect"
-	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/elasticcode/flow/api"
 	"github.com/elasticcode/flow/api/rpc"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// formsOf gives the ways in which a method is asked. A short run leaves Connect out where a request is let through: it
-// differs from JSON in its codec alone, and each change takes a new network.
-func formsOf(method protoreflect.MethodDescriptor, want string) []string {
-	switch {
-	case method.IsStreamingServer() || method.IsStreamingClient():
-		return []string{"gRPC"}
-	case method.Name() == "Run":
-		return []string{"JSON", "gRPC", "Connect", "single call", "stream"}
-	case want == "yes" && testing.Short():
-		return []string{"JSON", "gRPC"}
+// outcomes are the words of the files, by the status of HTTP and of gRPC. All others are of a
+// request that was let through, whatever became of it.
+var outcomes = map[string]string{"401": "who", "403": "no", "404": "hidden", "grpc 16": "who", "grpc 7": "no", "grpc 5": "hidden"}
+
+func outcome(status string) string {
+	if status == "415" || status == "505" { // the node has not understood the form, and so has judged nothing
+		return status
 	}
-	return []string{"JSON", "gRPC", "Connect"}
+	return cmp.Or(outcomes[status], "yes")
 }
 
-// askAs gives the status of a request in one of the binary forms.
-func (s *guarded) askAs(form string, method protoreflect.MethodDescriptor, request, token string) string {
-	s.T.Helper()
-	switch form {
-	case "gRPC":
-		return "grpc " + s.grpc(method, request, token)
-	case "stream":
-		return s.inStream(request, token)
+// formsOf gives the ways in which a method is asked.
+func formsOf(method protoreflect.MethodDescriptor) []string {
+	if method.Name() == "Run" {
+		return []string{"JSON", "Connect", "gRPC", "single call", "stream"}
 	}
+	return []string{"JSON", "Connect", "gRPC"}
+}
+
+// askAs gives the status of a request in one of the forms. A stream that has sent a message has succeeded.
+func (s *guarded) askAs(form string, method protoreflect.MethodDescriptor, request, token string) string {
+	path, body, codec := fmt.Sprintf("/%s/%s", method.Parent().FullName(), method.Name()), []byte(request), "json"
+	if form != "JSON" {
+		body, codec = s.encoded(method, request), "proto"
+	}
+	switch {
+	case form == "stream":
+		return s.inStream(request, token)
+	case form == "single call":
+		return s.singleCall(path, body, token)
+	case form == "gRPC":
+		return s.framed(path, "application/grpc+proto", body, token)
+	case method.IsStreamingServer() || method.IsStreamingClient():
+		return s.framed(path, "application/connect+"+codec, body, token)
+	}
+	response := s.send("HTTP/1.1", http.MethodPost, s.URL+path, "application/"+codec, body, token)
+	defer response.Body.Close()
+	_, _ = io.Copy(io.Discard, response.Body) // so that the connection is used again, by the next who asks
+	return strconv.Itoa(response.StatusCode)
+}
+
+// encoded is a request of the file in protobuf's own form.
+func (s *guarded) encoded(method protoreflect.MethodDescriptor, request string) []byte {
+	s.T.Helper()
+	kind, err := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	m := kind.New().Interface()
+	if err := protojson.Unmarshal([]byte(request), m); err != nil {
+		s.T.Fatalf("%s: %v", request, err)
+	}
+	message, err := proto.Marshal(m)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return message
+}
+
+// send sends a request over HTTP/1.1 or HTTP/2, past the fast path.
+func (s *guarded) send(protocol, method, url, contentType string, body []byte, token string) *http.Response {
+	r, err := http.NewRequestWithContext(s.Within(), method, url, bytes.NewReader(body))
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	r.Header.Set("Content-Type", contentType)
+	r.Header.Set("Flow-User", "admin") // proves nothing
+	r.Header.Set("Unknown-To-The-Fast-Path", "1")
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	response, err := map[string]*http.Client{"HTTP/1.1": http.DefaultClient, "HTTP/2": s.client}[protocol].Do(r)
+	if err != nil {
+		s.T.Fatalf("%s: %v", url, err)
+	}
+	return response
+}
+
+// endOfStream is the flag of the frame that ends a stream of Connect (connectrpc.com/docs/protocol, "Streaming response").
+const endOfStream = 2
+
+// framed asks as gRPC does, and as Connect does for streams: each message behind a flag and its length.
+func (s *guarded) framed(path, contentType string, message []byte, token string) string {
+	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
+	response := s.send("HTTP/2", http.MethodPost, s.URL+path, contentType, body, token)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return strconv.Itoa(response.StatusCode)
+	}
+	head := make([]byte, 5)
+	if _, err := io.ReadFull(response.Body, head); err != nil {
+		return "grpc " + cmp.Or(response.Trailer.Get("Grpc-Status"), response.Header.Get("Grpc-Status"))
+	}
+	var end struct{ Error struct{ Code connect.Code } }
+	if head[0]&endOfStream != 0 {
+		if err := json.NewDecoder(response.Body).Decode(&end); err != nil {
+			s.T.Fatalf("%s: %v", path, err)
+		}
+	}
+	return fmt.Sprintf("grpc %d", end.Error.Code)
+}
+
+// singleCall asks as the Go client does one call at a time, which the fast path answers.
+func (s *guarded) singleCall(path string, body []byte, token string) string {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
 	if err != nil {
 		s.T.Fatal(err)
@@ -54,12 +138,8 @@ func (s *guarded) askAs(form string, method protoreflect.MethodDescriptor, reque
 	if token != "" {
 		head += "Authorization: Bearer " + token + "\r\n"
 	}
-	if form == "Connect" {
-		head += "Unknown-To-The-Fast-Path: 1\r\n"
-	}
-	body := s.encoded(method, request)
-	fmt.Fprintf(conn, "POST /%s/%s HTTP/1.1\r\nHost: %s\r\nConnect-Protocol-Version: 1\r\nContent-Type: application/proto\r\n%sContent-Length: %d\r\n\r\n%s",
-		method.Parent().FullName(), method.Name(), conn.RemoteAddr(), head, len(body), body)
+	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: %s\r\nConnect-Protocol-Version: 1\r\nContent-Type: application/proto\r\n%sContent-Length: %d\r\n\r\n%s",
+		path, conn.RemoteAddr(), head, len(body), body)
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		s.T.Fatal(err)
@@ -88,35 +168,10 @@ func (s *guarded) inStream(request, token string) string {
 	return fmt.Sprintf("grpc %d", connect.CodeOf(err))
 }
 
-// TestWhoMayReadWhichPath, and whom it tells about the node.
-func TestWhoMayReadWhichPath(t *testing.T) {
-	for _, closed := range []bool{true, false} {
-		s := begin(t, closed, []string{"READ_NODE"}, func(c *api.Config) {
-			c.Metrics, c.Version, c.Ready = prometheus.NewRegistry(), "flow_api", func() (bool, any) { return true, "flow_api" }
-		})
-		for _, row := range []struct{ path, closed, open string }{ // for nobody, wrong, none, taken, right, admin
-			{"/", "yes yes yes yes all all", "all all all all all all"},
-			{"/healthz", "yes yes yes yes all all", "all all all all all all"},
-			{"/readyz", "yes yes yes yes all all", "all all all all all all"},
-			{"/metrics", "who who no no all all", "all who all all all all"},
-		} {
-			var got []string
-			for _, token := range []string{"", tokenOf("wrong"), tokenOf("none"), tokenOf("taken"), tokenOf("right"), tokenOf("admin")} {
-				r, _ := http.NewRequest(http.MethodGet, s.URL+row.path, nil)
-				r.Header.Set("Authorization", "Bearer "+token)
-				response, err := s.client.Do(r)
-				if err != nil {
-					t.Fatal(err)
-				}
-				word := outcome(strconv.Itoa(response.StatusCode))
-				if body, _ := io.ReadAll(response.Body); bytes.Contains(body, []byte("flow_api")) {
-					word = "all"
-				}
-				got = append(got, word)
-			}
-			if want := map[bool]string{true: row.closed, false: row.open}[closed]; strings.Join(got, " ") != want {
-				t.Errorf("%s, closed %v: %v, want %s", row.path, closed, got, want)
-			}
-		}
-	}
+func gzipped(text string) []byte {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = io.WriteString(w, text) // a buffer takes all
+	_ = w.Close()
+	return packed.Bytes()
 }

@@ -1,16 +1,12 @@
 package api_test
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
-	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -19,8 +15,6 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/elasticcode/flow/api"
 	"github.com/elasticcode/flow/api/apitest"
@@ -138,203 +132,6 @@ func (s *guarded) post(method, request, token string) (status int, body string) 
 		s.T.Fatal(err)
 	}
 	return response.StatusCode, string(b)
-}
-
-// encoded is a request of the file in protobuf's own form.
-func (s *guarded) encoded(method protoreflect.MethodDescriptor, request string) []byte {
-	s.T.Helper()
-	kind, err := protoregistry.GlobalTypes.FindMessageByName(method.Input().FullName())
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	m := kind.New().Interface()
-	if err := protojson.Unmarshal([]byte(request), m); err != nil {
-		s.T.Fatalf("%s: %v", request, err)
-	}
-	message, err := proto.Marshal(m)
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	return message
-}
-
-// grpc asks in gRPC's form, and gives the status, or 0 with the first message of an answer.
-func (s *guarded) grpc(method protoreflect.MethodDescriptor, request, token string) string {
-	s.T.Helper()
-	message := s.encoded(method, request)
-	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
-	defer cancel()
-	body := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("%s/%s/%s", s.URL, method.Parent().FullName(), method.Name()), bytes.NewReader(body))
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	r.Header.Set("Content-Type", "application/grpc+proto")
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	response, err := s.client.Do(r)
-	if err != nil {
-		s.T.Fatalf("%s: %v", method.Name(), err)
-	}
-	defer response.Body.Close()
-	if n, _ := io.ReadFull(response.Body, make([]byte, 5)); n == 5 {
-		return "0"
-	}
-	if status := response.Trailer.Get("Grpc-Status"); status != "" {
-		return status
-	}
-	return response.Header.Get("Grpc-Status")
-}
-
-// outcomes are the words of the file, by the status of HTTP and of gRPC. All others are of a
-// request that was let through, whatever became of it.
-var outcomes = map[string]string{"401": "who", "403": "no", "404": "hidden", "grpc 16": "who", "grpc 7": "no", "grpc 5": "hidden"}
-
-func outcome(status string) string {
-	if word, ok := outcomes[status]; ok {
-		return word
-	}
-	return "yes"
-}
-
-// row is a line of the file: what each of those who ask gets.
-type row struct {
-	method, request, rights string
-	want                    map[string]string
-}
-
-func readRows(t *testing.T) (rows []row) {
-	file, err := os.Open("testdata/access.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	var who []string
-	for lines := bufio.NewScanner(file); lines.Scan(); {
-		line := lines.Text()
-		if strings.HasPrefix(line, "#") || line == "" {
-			continue
-		}
-		columns := strings.Split(line, "|")
-		for i := range columns {
-			columns[i] = strings.TrimSpace(columns[i])
-		}
-		if who == nil {
-			who = strings.Fields(columns[3])
-			continue
-		}
-		r := row{columns[0], columns[1], columns[2], map[string]string{}}
-		words := strings.Fields(columns[3])
-		if len(words) != len(who) {
-			t.Fatalf("%s: %d outcomes for %d who ask", line, len(words), len(who))
-		}
-		for i, word := range words {
-			r.want[who[i]] = word
-		}
-		rows = append(rows, r)
-	}
-	return rows
-}
-
-// TestWhoMayDoWhat holds each method of the API against testdata/access.txt, which was written by
-// hand: for everybody who may ask, in each protocol. Who is refused has changed nothing.
-func TestWhoMayDoWhat(t *testing.T) {
-	tested := map[string]bool{}
-	for _, row := range readRows(t) {
-		service, name, _ := strings.Cut(row.method, "/")
-		method := messages.File_messages_api_proto.Services().ByName(protoreflect.Name(service)).Methods().ByName(protoreflect.Name(name))
-		if method == nil {
-			t.Fatalf("there is no method %s", row.method)
-		}
-		tested[row.method] = true
-		t.Run(row.method+" "+row.request, func(t *testing.T) {
-			t.Parallel()
-			row.check(t, method)
-		})
-	}
-	services := messages.File_messages_api_proto.Services()
-	for i := range services.Len() {
-		for j := range services.Get(i).Methods().Len() {
-			if method := fmt.Sprintf("%s/%s", services.Get(i).Name(), services.Get(i).Methods().Get(j).Name()); !tested[method] {
-				t.Errorf("%s has no line in testdata/access.txt", method)
-			}
-		}
-	}
-}
-
-func (r row) check(t *testing.T, method protoreflect.MethodDescriptor) {
-	var s *guarded
-	for _, who := range []string{"nobody", "wrong", "ended", "deleted", "revoked", "none", "other", "taken", "right", "owner", "admin"} {
-		token, want := tokenOf(who), r.want[who]
-		switch who {
-		case "nobody":
-			token = ""
-		case "wrong":
-			token = "flow_admin_guessed"
-		case "ended", "deleted", "revoked":
-			want = r.want["wrong"]
-		}
-		for _, form := range formsOf(method, want) {
-			if s == nil {
-				s = access(t, strings.Split(r.rights, ","))
-			}
-			request := strings.ReplaceAll(r.request, "CALL", s.call)
-			before := s.proposals()
-			got, body := "", ""
-			if form == "JSON" {
-				var status int
-				status, body = s.post(r.method, request, token)
-				got = outcome(fmt.Sprint(status))
-			} else {
-				got = outcome(s.askAs(form, method, request, token))
-			}
-			if got != want {
-				t.Errorf("%s as %s: %s, want %s %s", who, form, got, want, body)
-			}
-			changed := s.proposals() != before
-			if got != "yes" && changed {
-				t.Errorf("%s as %s was refused, and has changed something", who, form)
-			}
-			if changed { // whoever comes next finds all as it was
-				s.Stop()
-				s = nil
-			}
-		}
-	}
-}
-
-// TestOpenNetworkAsksNobody who they are: whoever shows no token may do what an admin may on a closed one.
-// A token that is shown is checked all the same, so that people can try theirs.
-func TestOpenNetworkAsksNobody(t *testing.T) {
-	var s *guarded
-	tested := map[string]bool{}
-	for _, row := range readRows(t) {
-		if tested[row.method+row.request] {
-			continue
-		}
-		tested[row.method+row.request] = true
-		service, name, _ := strings.Cut(row.method, "/")
-		method := messages.File_messages_api_proto.Services().ByName(protoreflect.Name(service)).Methods().ByName(protoreflect.Name(name))
-		if s == nil {
-			s = begin(t, false, nil)
-		}
-		request := strings.ReplaceAll(row.request, "CALL", s.call)
-		before := s.proposals()
-		if got := outcome("grpc " + s.grpc(method, request, "flow_admin_guessed")); got != row.want["wrong"] || got != "yes" && s.proposals() != before {
-			t.Errorf("%s with a token that is not known: %s, want %s and no change", row.method, got, row.want["wrong"])
-		}
-		if method.IsStreamingServer() {
-			continue // one that is let in waits for what happens
-		}
-		if got := outcome("grpc " + s.grpc(method, request, "")); got != row.want["admin"] {
-			t.Errorf("%s without a token: %s, want %s", row.method, got, row.want["admin"])
-		}
-		if s.proposals() != before { // what comes next finds all as it was
-			s.Stop()
-			s = nil
-		}
-	}
 }
 
 // proposals is how many commands were put into logs.
