@@ -53,7 +53,7 @@ func writeManual(root *cobra.Command) string {
 	}
 	b.WriteString("\n## Commands of pyfi\n\n`--config`, `db init` and `db migrate` say in a line that they are not needed, and exit with 0. `web` and `api` print where the node serves them.\n")
 	b.WriteString("At a terminal `agent start` starts a node unless one runs here. `worker` lists workers; `scheduler` has `ls`, `add`, `update` and `delete`.\n")
-	b.WriteString("`db drop --yes NETWORK` and `db rebuild --yes NETWORK` take `DB_DROP` and delete all but nodes, users, roles and the secrets of listed repositories; ended calls go with their retention. `db json` prints all objects. [pyfi's command line](pyfi.md) has the whole list.\n")
+	b.WriteString("`db drop --yes NETWORK` and `db rebuild --yes NETWORK` take `DB_DROP`, which flowcli asks for, and the right to delete each object. They delete all but nodes, users, roles and the secrets of listed repositories; ended calls go with their retention. `db json` prints all objects. [pyfi's command line](pyfi.md) has the whole list.\n")
 	return b.String()
 }
 
