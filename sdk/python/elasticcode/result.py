@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, c
 
 from . import _guesses, _notebook, _time, _values, _wire
 from ._members import Members
-from .errors import FlowError, Gone, NotFound, Refused, Timeout, remote_error
+from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
 if TYPE_CHECKING:
     from ._batch import Batch
@@ -59,6 +59,17 @@ class _Once:
                 return False
             self._shut.release()  # for the next who waits
         return True
+
+
+class _InLoop:
+    """A callback that an event loop runs, whichever thread calls it."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, callback: Callable[[Any], object]) -> None:
+        self.loop, self.callback = loop, callback
+
+    def __call__(self, result: object) -> None:
+        with contextlib.suppress(RuntimeError):  # the loop was closed meanwhile: nobody waits
+            self.loop.call_soon_threadsafe(self.callback, result)
 
 
 class Result(Generic[R]):
@@ -201,6 +212,9 @@ class Result(Generic[R]):
 
     def add_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
         """Calls callback(self) once the call has ended, from another thread."""
+        if getattr(callback, "__module__", "") == "asyncio.tasks":
+            # From Python 3.11 on, asyncio.wait() takes this for a future of its own loop, which another thread would not wake.
+            callback = _InLoop(asyncio.get_running_loop(), callback)
         with _settling:
             ended = self._call is not None or self._error is not None
             if not ended:
@@ -212,6 +226,14 @@ class Result(Generic[R]):
             from ._batch import sender  # which makes results
 
             sender().watch(self)
+
+    def remove_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
+        """Takes back what add_done_callback() was given."""
+        with _settling:
+            self._callbacks = [kept for kept in self._callbacks if (kept.callback if isinstance(kept, _InLoop) else kept) != callback]
+
+    def cancelled(self) -> bool:
+        return isinstance(self.error, Cancelled)
 
     def __await__(self) -> Generator[Any, None, R]:
         loop = asyncio.get_running_loop()

@@ -212,6 +212,15 @@ class Node(unittest.TestCase):
         child = subprocess.run([sys.executable, "-c", program], env={**os.environ, "PYTHONPATH": str(ROOT / "sdk/python")}, capture_output=True, text=True, check=True)
         self.assertRegex(child.stderr, r"^elasticcode: a call was not accepted: .*mistyped: there is no such socket.*\n$")
 
+    def test_asyncio_waits_for_results_as_for_tasks(self):
+        async def first_failure():
+            never, fails = event("never").submit(), Socket(SAMPLE + "fail").submit("because")
+            self.addCleanup(never.cancel)
+            return await asyncio.wait([never, fails], return_when=asyncio.FIRST_EXCEPTION)
+
+        ended, pending = asyncio.run(first_failure(), debug=True)  # so that a call from another thread is refused
+        self.assertEqual(([str(one.exception()) for one in ended], len(pending)), (["because"], 1))
+
     def test_waiting_for_an_event_ends_with_the_workflow(self):
         sent = pipeline([event("first"), event("second")]).submit(1)
         self.assertRaisesRegex(TimeoutError, "has not come to the event second", sent.wait_for, "second", "20ms")
