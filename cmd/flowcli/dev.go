@@ -37,8 +37,8 @@ func newDev(c *cli) *cobra.Command {
 each save; show what becomes of their calls, whoever makes them. It needs a network on
 this machine, and goes on until it is interrupted: the functions stay as they were last.
 
-What .gitignore names is left out. The directory's own repository, if it has one, is not
-touched.`,
+What .gitignore names is left out, and so are virtual environments. The directory's own
+repository, if it has one, is not touched.`,
 		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
@@ -95,6 +95,9 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
 	}
 	if _, err := d.git(ctx, "init", "--quiet", "--initial-branch=main"); err != nil {
+		return nil, err
+	}
+	if _, err := d.git(ctx, "read-tree", "--empty"); err != nil { // git keeps what it once had, also when that is to be left out now
 		return nil, err
 	}
 	return d, nil
@@ -169,31 +172,56 @@ func (d *development) run(ctx context.Context) error {
 	}
 }
 
-// stamp changes when a file does. What git never looks at, and what people have beside their code, is left out.
-func (d *development) stamp() string {
-	sum := sha256.New()
+// notCode are directories that tools make beside people's code.
+var notCode = []string{".git", "__pycache__", "node_modules", ".ipynb_checkpoints", ".mypy_cache", ".pytest_cache", ".ruff_cache"}
+
+// walk shows see each file but those of notCode and of virtual environments, and gives where the latter are.
+func (d *development) walk(see func(path string, e fs.DirEntry)) (environments []string) {
 	_ = filepath.WalkDir(d.dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return nil // it went while it was looked at
-		}
-		if e.IsDir() {
-			_, environment := os.Stat(filepath.Join(path, "pyvenv.cfg"))
-			if name := e.Name(); path != d.dir && (name == ".git" || name == "__pycache__" || name == "node_modules" || environment == nil) {
+		switch {
+		case err != nil, path == d.dir: // it went while it was looked at
+		case !e.IsDir():
+			see(path, e)
+		case slices.Contains(notCode, e.Name()):
+			return filepath.SkipDir
+		default:
+			if _, err := os.Stat(filepath.Join(path, "pyvenv.cfg")); err == nil {
+				environments = append(environments, filepath.ToSlash(path[len(d.dir):]))
 				return filepath.SkipDir
 			}
-			return nil
 		}
+		return nil
+	})
+	return environments
+}
+
+// stamp changes when a file does.
+func (d *development) stamp() string {
+	sum := sha256.New()
+	d.walk(func(path string, e fs.DirEntry) {
 		if info, err := e.Info(); err == nil {
 			fmt.Fprintln(sum, path, info.Size(), info.ModTime().UnixNano())
 		}
-		return nil
 	})
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
+// leaveOut has git pass over what walk does, and editors' own files, whether or not there is a .gitignore.
+func (d *development) leaveOut() error {
+	patterns := slices.Concat(notCode, []string{".*.sw?", "*~", ".#*"}, d.walk(func(string, fs.DirEntry) {}))
+	file := filepath.Join(d.store, ".git", "info", "exclude")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(strings.Join(patterns, "\n")), 0o600)); err != nil {
+		return messages.Errorf(messages.Invalid, "develop", d.dir, "%v", err)
+	}
+	return nil
+}
+
 // spawn keeps what is saved, and has it run.
 func (d *development) spawn(ctx context.Context) error {
-	add := []string{"add", "--all", "--", ".", ":(exclude)**/__pycache__", ":(exclude)**/node_modules"}
+	if err := d.leaveOut(); err != nil {
+		return err
+	}
+	add := []string{"add", "--all", "--", "."}
 	for _, path := range d.printed() {
 		add = append(add, ":(exclude,literal)"+path)
 	}
@@ -305,7 +333,7 @@ func modulesAmong(files []string) (modules []string) {
 	for _, endings := range []string{".py", ".js .mjs .cjs .ts .mts .cts", ".sh .bash"} {
 		for _, file := range files {
 			ending := filepath.Ext(file)
-			if ending != "" && slices.Contains(strings.Fields(endings), ending) && !strings.Contains(file, " ") && !notModules.MatchString(filepath.Base(file)) {
+			if ending != "" && slices.Contains(strings.Fields(endings), ending) && !strings.Contains(file, " ") && !strings.Contains("/"+file, "/.") && !notModules.MatchString(filepath.Base(file)) {
 				modules = append(modules, strings.ReplaceAll(strings.TrimSuffix(importedAs(file, files), ending), "/", "."))
 			}
 		}

@@ -51,6 +51,12 @@ func TestOnlySavesOfCodeAreRun(t *testing.T) {
 	write(".gitignore", "*.csv\n")
 	first := commits()
 	write("out.csv", "1")
+	for _, file := range []string{"env/pyvenv.cfg", "env/junk.py", "__pycache__/hello.pyc", ".ipynb_checkpoints/hello-checkpoint.py", ".hello.py.swp"} {
+		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(file)), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		write(file, "")
+	}
 	if _, err := log.WriteString("a line\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +72,7 @@ func TestOnlySavesOfCodeAreRun(t *testing.T) {
 	for given, want := range map[string]string{dir: "hello", filepath.Join(dir, "util.py"): "util"} {
 		again, err := c.newDevelopment(t.Context(), given, "", "")
 		if err == nil {
-			_, err = again.git(t.Context(), "add", "util.py")
+			_, err = again.git(t.Context(), "add", "hello.py", "util.py")
 		}
 		if err != nil {
 			t.Fatal(err)

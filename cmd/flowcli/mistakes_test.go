@@ -35,6 +35,9 @@ func TestGuessesLeadToWhatIsMeant(t *testing.T) {
 	} {
 		complains(t, s.run(strings.Fields(line)...), 2, says)
 	}
+	if r := s.run("__complete", "workflow", "answer", ""); !strings.HasPrefix(r.out, "last\n") {
+		t.Errorf("for a workflow's ID the shell offers %q", r.out)
+	}
 	complains(t, s.run("run", "a.yaml"), 3, "flowcli workflow run a.yaml")
 	for text, says := range map[string]string{"pipeline:\n\t- a\n": "with spaces", "# J\xf6rg\nrun: a\n": "UTF-8", "steps: [a]": "workflow --help"} {
 		complains(t, s.pipe(text, "workflow", "run", "-"), 2, "Hint: ", says)

@@ -92,7 +92,7 @@ func TestDevSaysHowToRunBesideWhatIsSpawned(t *testing.T) {
 
 func TestModulesOfADirectory(t *testing.T) {
 	for files, want := range map[string]string{
-		"hello.py test_hello.py run.sh web/x.js":                 "hello",
+		"hello.py test_hello.py .ci/x.py run.sh web/x.js":        "hello",
 		"lib/orders.mjs orders.test.js vite.config.ts README.md": "lib.orders",
 		"src/etl/tasks.py":             "etl.tasks",
 		"src/__init__.py src/tasks.py": "src.tasks",

@@ -39,6 +39,16 @@ the whole on_error, a tree that begins when it has failed. Lists take concurrenc
 errors: stop, finish or collect; steps take retries, retry_delay, timelimit, no_retry.`,
 		newWorkflowRun(c), newWorkflowLs(c), newWorkflowShow(c), newWorkflowCancel(c), newWorkflowPause(c), newWorkflowResume(c), newWorkflowAnswer(c), newWorkflowRerun(c),
 		newWorkflowSave(c), newWorkflowRm(c))
+	for _, below := range cmd.Commands() {
+		if below.ValidArgsFunction == nil && strings.Contains(below.Use, "ID") { // and no files
+			below.ValidArgsFunction = func(_ *cobra.Command, before []string, _ string) ([]string, cobra.ShellCompDirective) {
+				if len(before) > 0 {
+					return nil, cobra.ShellCompDirectiveNoFileComp
+				}
+				return []string{theLast}, cobra.ShellCompDirectiveNoFileComp
+			}
+		}
+	}
 	argv.Guess(cmd, "did you mean flowcli workflow show?", "status", "get", "describe", "tree")
 	argv.Guess(cmd, "flowcli workflow answer ID EVENT lets it go on, and with --refuse REASON fail", "approve", "reject", "refuse", "signal")
 	argv.Guess(cmd, "flowcli task logs -t ID prints what its steps have printed", "logs", "log")
