@@ -41,7 +41,7 @@ func (w *waits) why(rec *call.Record) *messages.Explanation {
 			return w.workflow(rec)
 		}
 		if rec.Answered() {
-			return because(&messages.Explanation{Since: waitsSince(rec), Behind: messages.CallIDFrom(rec.Workflow).String()}, Running, "its function answered with workflow %s", messages.CallIDFrom(rec.Workflow))
+			return w.answered(rec)
 		}
 		if k := w.socket(rec.Socket); k != nil {
 			return w.queued(k, rec)
@@ -50,6 +50,18 @@ func (w *waits) why(rec *call.Record) *messages.Explanation {
 		return w.running(rec)
 	}
 	return &messages.Explanation{}
+}
+
+// answered says which workflow a call waits for.
+func (w *waits) answered(rec *call.Record) *messages.Explanation {
+	id := messages.CallIDFrom(rec.Workflow)
+	why := &messages.Explanation{Since: waitsSince(rec), Behind: id.String()}
+	if place, ok := call.Find(w.view, id); ok {
+		if round := call.At(w.view, place).Step.GetLoop().GetRound(); round > 1 {
+			return because(why, Running, "its loop is in round %d: workflow %s", round, id)
+		}
+	}
+	return because(why, Running, "its function answered with workflow %s", id)
 }
 
 // workflow says how a workflow stands, and fills in which events it waits for.

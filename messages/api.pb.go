@@ -2117,7 +2117,7 @@ type CallInfo struct {
 	Output        *string                `protobuf:"bytes,29,opt,name=output,proto3,oneof" json:"output,omitempty"`                      // JSON object that the function put into its argument output
 	Plug          string                 `protobuf:"bytes,30,opt,name=plug,proto3" json:"plug,omitempty"`                                // name of the plug that it came by
 	Parents       []string               `protobuf:"bytes,31,rep,name=parents,proto3" json:"parents,omitempty"`                          // of a call formed at a gate
-	Joined        string                 `protobuf:"bytes,32,opt,name=joined,proto3" json:"joined,omitempty"`                            // of a message at a gate: the call that it became part of
+	Joined        string                 `protobuf:"bytes,32,opt,name=joined,proto3" json:"joined,omitempty"`                            // of a message at a gate: the call that it became part of; of a past round of a loop: the call that has the result
 	RoutingKey    string                 `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`  // of a publish, and of the calls that came of it
 	ResultSize    uint64                 `protobuf:"varint,56,opt,name=result_size,json=resultSize,proto3" json:"result_size,omitempty"` // bytes of a result that is too large for a list: Result gives it
 	Tick          int64                  `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                               // of a call that a schedule made: its nominal time, microseconds since 1970, UTC
@@ -2127,6 +2127,7 @@ type CallInfo struct {
 	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                            // of a workflow: events that it waits for
 	Progress      *Progress              `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`                        // if it was asked for: what the running function said last; of a workflow, its steps that have ended and are known
 	IsWorkflow    bool                   `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"` // its one argument is a tree (messages/tree)
+	Round         uint32                 `protobuf:"varint,67,opt,name=round,proto3" json:"round,omitempty"`                             // of a workflow that a function answered with, and of its last step: which round of a loop, from 1
 	TraceId       string                 `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`           // of the trace that it belongs to; empty: it came without, and this node tells of none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2447,6 +2448,13 @@ func (x *CallInfo) GetIsWorkflow() bool {
 		return x.IsWorkflow
 	}
 	return false
+}
+
+func (x *CallInfo) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
 }
 
 func (x *CallInfo) GetTraceId() string {
@@ -10421,7 +10429,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rCancelledCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xc9\t\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xdf\t\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -10471,7 +10479,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12-\n" +
 	"\bprogress\x18A \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1f\n" +
 	"\vis_workflow\x18B \x01(\bR\n" +
-	"isWorkflow\x12\x19\n" +
+	"isWorkflow\x12\x14\n" +
+	"\x05round\x18C \x01(\rR\x05round\x12\x19\n" +
 	"\btrace_id\x18F \x01(\tR\atraceIdB\t\n" +
 	"\a_resultB\t\n" +
 	"\a_output\"4\n" +

@@ -19,7 +19,8 @@ const (
 	MaxCompletes  = 256              // attempts that one command ends
 	MaxDead       = 256              // dead letters of one page, and of one command
 	MaxPageRows   = 1000             // rows of one page of a list
-	MaxHops       = 1000             // plugs that one run may go through, and functions that may answer with a workflow, one after the other
+	MaxHops       = 1000             // plugs that one run may go through, and calls that may wait for each other's workflows, one after the other
+	MaxRounds     = 100_000          // of a loop
 	MaxGate       = 10_000           // arrivals that one argument of a gate holds, unless its queue says less
 	MaxPlugs      = 64               // plugs that lead from one socket, or to one
 	MaxPartitions = 64               // groups of a network, the meta group aside

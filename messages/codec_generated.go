@@ -515,6 +515,12 @@ func appendStep(b []byte, m *Step) []byte {
 	if m.Pinned != 0 {
 		b = wire.Number(b, 8, m.Pinned)
 	}
+	if m.Loop != nil {
+		b = appendIn(b, 9, m.Loop, appendLoop)
+	}
+	if len(m.Trail) > 0 {
+		b = wire.Element(b, 10, m.Trail)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -523,6 +529,7 @@ func validStep(m *Step) bool {
 		return true
 	}
 	return (m.Policy == nil || validStepPolicy(m.Policy)) &&
+		(m.Loop == nil || validLoop(m.Loop)) &&
 		wire.Valid(m.GetPath())
 }
 
@@ -541,6 +548,28 @@ func validStepPolicy(m *StepPolicy) bool {
 		return true
 	}
 	return wire.Valid(m.NoRetry...) &&
+		wire.Valid()
+}
+
+func appendLoop(b []byte, m *Loop) []byte {
+	if len(m.Call) > 0 {
+		b = wire.Element(b, 1, m.Call)
+	}
+	if m.Round != 0 {
+		b = wire.Number(b, 2, m.Round)
+	}
+	if len(m.Sockets) > 0 {
+		b = wire.Each(b, 3, m.Sockets)
+	}
+	b = wire.Flag(b, 4, m.Passed)
+	return append(b, m.unknownFields...)
+}
+
+func validLoop(m *Loop) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.Sockets...) &&
 		wire.Valid()
 }
 
@@ -747,6 +776,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 		b = appendIn(b, 65, m.Progress, appendProgress)
 	}
 	b = wire.Flag(b, 66, m.IsWorkflow)
+	if m.Round != 0 {
+		b = wire.Number(b, 67, m.Round)
+	}
 	if len(m.TraceId) > 0 {
 		b = wire.Element(b, 70, m.TraceId)
 	}
@@ -1652,6 +1684,8 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Progress = v
 		case 66<<3 | number:
 			m.IsWorkflow = r.varint() != 0
+		case 67<<3 | number:
+			m.Round = uint32(r.varint())
 		case 70<<3 | text:
 			m.TraceId = r.string()
 		default:

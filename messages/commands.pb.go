@@ -1154,6 +1154,8 @@ type Step struct {
 	Answers       bool                   `protobuf:"varint,6,opt,name=answers,proto3" json:"answers,omitempty"`   // no step: workflow is the place of a call whose function answered with this one
 	Hops          uint32                 `protobuf:"varint,7,opt,name=hops,proto3" json:"hops,omitempty"`         // those of its workflow
 	Pinned        uint64                 `protobuf:"varint,8,opt,name=pinned,proto3" json:"pinned,omitempty"`     // index of the model's log as of which its workflow was sent: it runs the code that served then; 0: today's
+	Loop          *Loop                  `protobuf:"bytes,9,opt,name=loop,proto3" json:"loop,omitempty"`          // of a workflow that a function answered with, and of the step in its last place
+	Trail         []byte                 `protobuf:"bytes,10,opt,name=trail,proto3" json:"trail,omitempty"`       // 8 bytes for each of the latest calls whose answers led straight here: hash of socket and arguments
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1244,6 +1246,89 @@ func (x *Step) GetPinned() uint64 {
 	return 0
 }
 
+func (x *Step) GetLoop() *Loop {
+	if x != nil {
+		return x.Loop
+	}
+	return nil
+}
+
+func (x *Step) GetTrail() []byte {
+	if x != nil {
+		return x.Trail
+	}
+	return nil
+}
+
+// Loop is a row of workflows that functions answered with, each in the last place of the one before.
+type Loop struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`       // the call that waits: it ends as the last round does
+	Round         uint32                 `protobuf:"varint,2,opt,name=round,proto3" json:"round,omitempty"`    // from 1
+	Sockets       []string               `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // of the calls that wait for that same result: their plugs fire then
+	Passed        bool                   `protobuf:"varint,4,opt,name=passed,proto3" json:"passed,omitempty"`  // this workflow or step has finished with null: the next round took its place
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Loop) Reset() {
+	*x = Loop{}
+	mi := &file_messages_commands_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Loop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Loop) ProtoMessage() {}
+
+func (x *Loop) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Loop.ProtoReflect.Descriptor instead.
+func (*Loop) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Loop) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Loop) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *Loop) GetSockets() []string {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+func (x *Loop) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
 // StepPolicy is what a step has in the place of what its socket says. Unset: as there.
 type StepPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1257,7 +1342,7 @@ type StepPolicy struct {
 
 func (x *StepPolicy) Reset() {
 	*x = StepPolicy{}
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1354,7 @@ func (x *StepPolicy) String() string {
 func (*StepPolicy) ProtoMessage() {}
 
 func (x *StepPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1367,7 @@ func (x *StepPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPolicy.ProtoReflect.Descriptor instead.
 func (*StepPolicy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+	return file_messages_commands_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepPolicy) GetRetries() uint32 {
@@ -1326,7 +1411,7 @@ type Awaited struct {
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1338,7 +1423,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,7 +1436,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{7}
+	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Awaited) GetEvent() string {
@@ -1417,7 +1502,7 @@ type Arrival struct {
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1514,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1527,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{8}
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Arrival) GetId() []byte {
@@ -1642,7 +1727,7 @@ type Enqueue struct {
 
 func (x *Enqueue) Reset() {
 	*x = Enqueue{}
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1739,7 @@ func (x *Enqueue) String() string {
 func (*Enqueue) ProtoMessage() {}
 
 func (x *Enqueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1752,7 @@ func (x *Enqueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueue.ProtoReflect.Descriptor instead.
 func (*Enqueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Enqueue) GetId() []byte {
@@ -1779,7 +1864,7 @@ type Arrive struct {
 
 func (x *Arrive) Reset() {
 	*x = Arrive{}
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1876,7 @@ func (x *Arrive) String() string {
 func (*Arrive) ProtoMessage() {}
 
 func (x *Arrive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1889,7 @@ func (x *Arrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrive.ProtoReflect.Descriptor instead.
 func (*Arrive) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{10}
+	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Arrive) GetId() []byte {
@@ -1926,7 +2011,7 @@ type ConfigureQueue struct {
 
 func (x *ConfigureQueue) Reset() {
 	*x = ConfigureQueue{}
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +2023,7 @@ func (x *ConfigureQueue) String() string {
 func (*ConfigureQueue) ProtoMessage() {}
 
 func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +2036,7 @@ func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureQueue.ProtoReflect.Descriptor instead.
 func (*ConfigureQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{11}
+	return file_messages_commands_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ConfigureQueue) GetQueue() string {
@@ -1995,7 +2080,7 @@ type Binding struct {
 
 func (x *Binding) Reset() {
 	*x = Binding{}
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2092,7 @@ func (x *Binding) String() string {
 func (*Binding) ProtoMessage() {}
 
 func (x *Binding) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2105,7 @@ func (x *Binding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Binding.ProtoReflect.Descriptor instead.
 func (*Binding) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{12}
+	return file_messages_commands_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Binding) GetSocket() string {
@@ -2063,7 +2148,7 @@ type Bind struct {
 
 func (x *Bind) Reset() {
 	*x = Bind{}
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2160,7 @@ func (x *Bind) String() string {
 func (*Bind) ProtoMessage() {}
 
 func (x *Bind) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2173,7 @@ func (x *Bind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bind.ProtoReflect.Descriptor instead.
 func (*Bind) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{13}
+	return file_messages_commands_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Bind) GetQueue() string {
@@ -2123,7 +2208,7 @@ type RemoveQueue struct {
 
 func (x *RemoveQueue) Reset() {
 	*x = RemoveQueue{}
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2220,7 @@ func (x *RemoveQueue) String() string {
 func (*RemoveQueue) ProtoMessage() {}
 
 func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2233,7 @@ func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveQueue.ProtoReflect.Descriptor instead.
 func (*RemoveQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{14}
+	return file_messages_commands_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveQueue) GetQueue() string {
@@ -2177,7 +2262,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2274,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2287,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{15}
+	return file_messages_commands_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Publish) GetId() []byte {
@@ -2272,7 +2357,7 @@ type FanOut struct {
 
 func (x *FanOut) Reset() {
 	*x = FanOut{}
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2369,7 @@ func (x *FanOut) String() string {
 func (*FanOut) ProtoMessage() {}
 
 func (x *FanOut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2382,7 @@ func (x *FanOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
 func (*FanOut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{16}
+	return file_messages_commands_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FanOut) GetPublish() *Publish {
@@ -2326,7 +2411,7 @@ type Copy struct {
 
 func (x *Copy) Reset() {
 	*x = Copy{}
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2423,7 @@ func (x *Copy) String() string {
 func (*Copy) ProtoMessage() {}
 
 func (x *Copy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2436,7 @@ func (x *Copy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copy.ProtoReflect.Descriptor instead.
 func (*Copy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{17}
+	return file_messages_commands_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Copy) GetId() []byte {
@@ -2389,7 +2474,7 @@ type RedriveDead struct {
 
 func (x *RedriveDead) Reset() {
 	*x = RedriveDead{}
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2401,7 +2486,7 @@ func (x *RedriveDead) String() string {
 func (*RedriveDead) ProtoMessage() {}
 
 func (x *RedriveDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2414,7 +2499,7 @@ func (x *RedriveDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDead.ProtoReflect.Descriptor instead.
 func (*RedriveDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{18}
+	return file_messages_commands_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RedriveDead) GetIds() [][]byte {
@@ -2442,7 +2527,7 @@ type DropDead struct {
 
 func (x *DropDead) Reset() {
 	*x = DropDead{}
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2539,7 @@ func (x *DropDead) String() string {
 func (*DropDead) ProtoMessage() {}
 
 func (x *DropDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2552,7 @@ func (x *DropDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDead.ProtoReflect.Descriptor instead.
 func (*DropDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{19}
+	return file_messages_commands_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DropDead) GetIds() [][]byte {
@@ -2489,7 +2574,7 @@ type EditDead struct {
 
 func (x *EditDead) Reset() {
 	*x = EditDead{}
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2586,7 @@ func (x *EditDead) String() string {
 func (*EditDead) ProtoMessage() {}
 
 func (x *EditDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2599,7 @@ func (x *EditDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDead.ProtoReflect.Descriptor instead.
 func (*EditDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{20}
+	return file_messages_commands_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EditDead) GetId() []byte {
@@ -2568,7 +2653,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2665,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2678,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{21}
+	return file_messages_commands_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Part) GetKind() PartKind {
@@ -2752,7 +2837,7 @@ type StartWorkflow struct {
 
 func (x *StartWorkflow) Reset() {
 	*x = StartWorkflow{}
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2849,7 @@ func (x *StartWorkflow) String() string {
 func (*StartWorkflow) ProtoMessage() {}
 
 func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2862,7 @@ func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartWorkflow.ProtoReflect.Descriptor instead.
 func (*StartWorkflow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{22}
+	return file_messages_commands_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StartWorkflow) GetCall() *Enqueue {
@@ -2842,7 +2927,7 @@ type Rerun struct {
 
 func (x *Rerun) Reset() {
 	*x = Rerun{}
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +2939,7 @@ func (x *Rerun) String() string {
 func (*Rerun) ProtoMessage() {}
 
 func (x *Rerun) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +2952,7 @@ func (x *Rerun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rerun.ProtoReflect.Descriptor instead.
 func (*Rerun) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{23}
+	return file_messages_commands_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Rerun) GetOf() []byte {
@@ -2909,7 +2994,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +3006,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2934,7 +3019,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{24}
+	return file_messages_commands_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Place) GetPart() uint32 {
@@ -2963,7 +3048,7 @@ type Steer struct {
 
 func (x *Steer) Reset() {
 	*x = Steer{}
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3060,7 @@ func (x *Steer) String() string {
 func (*Steer) ProtoMessage() {}
 
 func (x *Steer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3073,7 @@ func (x *Steer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steer.ProtoReflect.Descriptor instead.
 func (*Steer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{25}
+	return file_messages_commands_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Steer) GetWorkflow() []byte {
@@ -3028,7 +3113,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3125,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3138,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{26}
+	return file_messages_commands_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Answer) GetWorkflow() []byte {
@@ -3118,7 +3203,7 @@ type BeginStep struct {
 
 func (x *BeginStep) Reset() {
 	*x = BeginStep{}
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3215,7 @@ func (x *BeginStep) String() string {
 func (*BeginStep) ProtoMessage() {}
 
 func (x *BeginStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3228,7 @@ func (x *BeginStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStep.ProtoReflect.Descriptor instead.
 func (*BeginStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{27}
+	return file_messages_commands_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BeginStep) GetCall() *Enqueue {
@@ -3182,13 +3267,15 @@ type EndedStep struct {
 	State         CallState              `protobuf:"varint,3,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Result        []byte                 `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"` // JSON text
 	Error         *Failure               `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`     // in place of a result: the next round of a loop
+	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"` // references of all large values that next names
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndedStep) Reset() {
 	*x = EndedStep{}
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3287,7 @@ func (x *EndedStep) String() string {
 func (*EndedStep) ProtoMessage() {}
 
 func (x *EndedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3300,7 @@ func (x *EndedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStep.ProtoReflect.Descriptor instead.
 func (*EndedStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{28}
+	return file_messages_commands_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EndedStep) GetStep() *Step {
@@ -3251,6 +3338,20 @@ func (x *EndedStep) GetError() *Failure {
 	return nil
 }
 
+func (x *EndedStep) GetNext() *StartWorkflow {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *EndedStep) GetBrings() [][]byte {
+	if x != nil {
+		return x.Brings
+	}
+	return nil
+}
+
 // Throttle tells the partition of sockets whose plugs lead to a target that the
 // target is full, or that it has room again. While it is full, none of the
 // sources' calls is leased.
@@ -3265,7 +3366,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3378,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3391,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{29}
+	return file_messages_commands_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -3329,7 +3430,7 @@ type PutChunk struct {
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3442,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3455,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{30}
+	return file_messages_commands_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -3410,7 +3511,7 @@ type EnqueueBatch struct {
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3523,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3536,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{31}
+	return file_messages_commands_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -3519,7 +3620,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3632,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3645,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{32}
+	return file_messages_commands_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Grant) GetSession() string {
@@ -3608,7 +3709,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3721,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3734,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{33}
+	return file_messages_commands_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Revoke) GetSession() string {
@@ -3668,7 +3769,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3680,7 +3781,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3693,7 +3794,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{34}
+	return file_messages_commands_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EndSession) GetSession() string {
@@ -3733,7 +3834,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3745,7 +3846,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3758,7 +3859,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{35}
+	return file_messages_commands_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Complete) GetSession() string {
@@ -3870,7 +3971,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3882,7 +3983,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3895,7 +3996,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{36}
+	return file_messages_commands_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -3916,7 +4017,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3928,7 +4029,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3941,7 +4042,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+	return file_messages_commands_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -3967,7 +4068,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3979,7 +4080,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3992,7 +4093,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+	return file_messages_commands_proto_rawDescGZIP(), []int{39}
 }
 
 // ConfigureProcessor tells a partition what it needs of a processor.
@@ -4019,7 +4120,7 @@ type ConfigureProcessor struct {
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4031,7 +4132,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4044,7 +4145,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{39}
+	return file_messages_commands_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -4186,7 +4287,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4299,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4312,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{40}
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -4407,7 +4508,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4419,7 +4520,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4432,7 +4533,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Schedule) GetCron() string {
@@ -4517,7 +4618,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4529,7 +4630,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4542,7 +4643,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -4628,7 +4729,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4640,7 +4741,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4653,7 +4754,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -4695,7 +4796,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4707,7 +4808,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4720,7 +4821,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -4793,7 +4894,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +4906,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +4919,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -4866,7 +4967,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4878,7 +4979,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4891,7 +4992,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -4967,7 +5068,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4979,7 +5080,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4992,7 +5093,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -5063,7 +5164,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5075,7 +5176,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5088,7 +5189,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -5117,7 +5218,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5129,7 +5230,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5142,7 +5243,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -5174,7 +5275,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5186,7 +5287,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5199,7 +5300,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -5254,7 +5355,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5266,7 +5367,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5279,7 +5380,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -5298,7 +5399,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5310,7 +5411,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5323,7 +5424,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -5349,7 +5450,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5361,7 +5462,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5374,7 +5475,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -5423,7 +5524,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5435,7 +5536,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5448,7 +5549,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -5476,7 +5577,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5488,7 +5589,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5501,7 +5602,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -5531,7 +5632,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5543,7 +5644,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5556,7 +5657,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -5619,7 +5720,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5631,7 +5732,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5644,7 +5745,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -5818,7 +5919,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5830,7 +5931,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5843,7 +5944,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -5865,7 +5966,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5877,7 +5978,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5890,7 +5991,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -5924,7 +6025,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5936,7 +6037,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5949,7 +6050,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -5971,7 +6072,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5983,7 +6084,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5996,7 +6097,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Create) GetObject() *Object {
@@ -6035,7 +6136,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6047,7 +6148,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6060,7 +6161,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *By) GetUser() string {
@@ -6120,7 +6221,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6132,7 +6233,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6145,7 +6246,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Function) GetName() string {
@@ -6203,7 +6304,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6316,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6329,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Parameter) GetName() string {
@@ -6283,7 +6384,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6295,7 +6396,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6308,7 +6409,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Update) GetKind() Kind {
@@ -6373,7 +6474,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6385,7 +6486,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6398,7 +6499,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -6442,7 +6543,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6454,7 +6555,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6467,7 +6568,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -6502,7 +6603,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6514,7 +6615,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6527,7 +6628,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -6554,7 +6655,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6566,7 +6667,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6579,7 +6680,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -6607,7 +6708,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6619,7 +6720,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6632,7 +6733,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Point) GetX() int32 {
@@ -6664,7 +6765,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6676,7 +6777,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6689,7 +6790,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -6768,7 +6869,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6780,7 +6881,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6793,7 +6894,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Report) GetNode() string {
@@ -6842,7 +6943,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +6955,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +6968,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -6952,7 +7053,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6964,7 +7065,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6977,7 +7078,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -7012,7 +7113,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7024,7 +7125,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7037,7 +7138,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -7057,7 +7158,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7069,7 +7170,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7082,7 +7183,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -7105,7 +7206,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7117,7 +7218,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7130,7 +7231,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Replica) GetNode() string {
@@ -7173,7 +7274,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7185,7 +7286,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7198,7 +7299,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -7238,7 +7339,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7250,7 +7351,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7263,7 +7364,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -7334,7 +7435,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7346,7 +7447,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7359,7 +7460,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -7480,7 +7581,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7492,7 +7593,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7505,7 +7606,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -7525,7 +7626,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7537,7 +7638,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7550,7 +7651,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -7573,7 +7674,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7686,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7699,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -7648,7 +7749,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7660,7 +7761,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7673,7 +7774,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -7715,7 +7816,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +7828,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +7841,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -7767,7 +7868,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7779,7 +7880,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7792,7 +7893,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Completed) GetStale() bool {
@@ -7818,7 +7919,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7830,7 +7931,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7843,7 +7944,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -7870,7 +7971,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7882,7 +7983,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7895,7 +7996,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -7974,7 +8075,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7986,7 +8087,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7999,7 +8100,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Start) GetSession() string {
@@ -8141,7 +8242,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8153,7 +8254,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8166,7 +8267,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Abort) GetSession() string {
@@ -8207,7 +8308,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8219,7 +8320,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8232,7 +8333,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -8252,7 +8353,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8264,7 +8365,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8277,7 +8378,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -8380,7 +8481,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bworkflow\x18= \x01(\fR\bworkflow\x12(\n" +
 	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12$\n" +
 	"\x05rerun\x18? \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x14\n" +
-	"\x05trace\x18F \x01(\fR\x05trace\"\xd5\x01\n" +
+	"\x05trace\x18F \x01(\fR\x05trace\"\x8e\x02\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -8389,7 +8490,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06policy\x18\x05 \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x18\n" +
 	"\aanswers\x18\x06 \x01(\bR\aanswers\x12\x12\n" +
 	"\x04hops\x18\a \x01(\rR\x04hops\x12\x16\n" +
-	"\x06pinned\x18\b \x01(\x04R\x06pinned\"\xb7\x01\n" +
+	"\x06pinned\x18\b \x01(\x04R\x06pinned\x12!\n" +
+	"\x04loop\x18\t \x01(\v2\r.flow.v1.LoopR\x04loop\x12\x14\n" +
+	"\x05trail\x18\n" +
+	" \x01(\fR\x05trail\"b\n" +
+	"\x04Loop\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x14\n" +
+	"\x05round\x18\x02 \x01(\rR\x05round\x12\x18\n" +
+	"\asockets\x18\x03 \x03(\tR\asockets\x12\x16\n" +
+	"\x06passed\x18\x04 \x01(\bR\x06passed\"\xb7\x01\n" +
 	"\n" +
 	"StepPolicy\x12\x1d\n" +
 	"\aretries\x18\x01 \x01(\rH\x00R\aretries\x88\x01\x01\x12#\n" +
@@ -8575,13 +8684,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step\x12\x14\n" +
-	"\x05takes\x18\x04 \x01(\fR\x05takes:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xba\x01\n" +
+	"\x05takes\x18\x04 \x01(\fR\x05takes:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xfe\x01\n" +
 	"\tEndedStep\x12!\n" +
 	"\x04step\x18\x01 \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\x12(\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12\x16\n" +
 	"\x06result\x18\x04 \x01(\fR\x06result\x12&\n" +
-	"\x05error\x18\x05 \x01(\v2\x10.flow.v1.FailureR\x05error:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"^\n" +
+	"\x05error\x18\x05 \x01(\v2\x10.flow.v1.FailureR\x05error\x12*\n" +
+	"\x04next\x18\x06 \x01(\v2\x16.flow.v1.StartWorkflowR\x04next\x12\x16\n" +
+	"\x06brings\x18\a \x03(\fR\x06brings:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"^\n" +
 	"\bThrottle\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x18\n" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +
@@ -9085,7 +9196,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(ArrivalState)(0),          // 1: flow.v1.ArrivalState
@@ -9099,97 +9210,98 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Event)(nil),              // 9: flow.v1.Event
 	(*Call)(nil),               // 10: flow.v1.Call
 	(*Step)(nil),               // 11: flow.v1.Step
-	(*StepPolicy)(nil),         // 12: flow.v1.StepPolicy
-	(*Awaited)(nil),            // 13: flow.v1.Awaited
-	(*Arrival)(nil),            // 14: flow.v1.Arrival
-	(*Enqueue)(nil),            // 15: flow.v1.Enqueue
-	(*Arrive)(nil),             // 16: flow.v1.Arrive
-	(*ConfigureQueue)(nil),     // 17: flow.v1.ConfigureQueue
-	(*Binding)(nil),            // 18: flow.v1.Binding
-	(*Bind)(nil),               // 19: flow.v1.Bind
-	(*RemoveQueue)(nil),        // 20: flow.v1.RemoveQueue
-	(*Publish)(nil),            // 21: flow.v1.Publish
-	(*FanOut)(nil),             // 22: flow.v1.FanOut
-	(*Copy)(nil),               // 23: flow.v1.Copy
-	(*RedriveDead)(nil),        // 24: flow.v1.RedriveDead
-	(*DropDead)(nil),           // 25: flow.v1.DropDead
-	(*EditDead)(nil),           // 26: flow.v1.EditDead
-	(*Part)(nil),               // 27: flow.v1.Part
-	(*StartWorkflow)(nil),      // 28: flow.v1.StartWorkflow
-	(*Rerun)(nil),              // 29: flow.v1.Rerun
-	(*Place)(nil),              // 30: flow.v1.Place
-	(*Steer)(nil),              // 31: flow.v1.Steer
-	(*Answer)(nil),             // 32: flow.v1.Answer
-	(*BeginStep)(nil),          // 33: flow.v1.BeginStep
-	(*EndedStep)(nil),          // 34: flow.v1.EndedStep
-	(*Throttle)(nil),           // 35: flow.v1.Throttle
-	(*PutChunk)(nil),           // 36: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),       // 37: flow.v1.EnqueueBatch
-	(*Grant)(nil),              // 38: flow.v1.Grant
-	(*Revoke)(nil),             // 39: flow.v1.Revoke
-	(*EndSession)(nil),         // 40: flow.v1.EndSession
-	(*Complete)(nil),           // 41: flow.v1.Complete
-	(*CompleteBatch)(nil),      // 42: flow.v1.CompleteBatch
-	(*Cancel)(nil),             // 43: flow.v1.Cancel
-	(*Tick)(nil),               // 44: flow.v1.Tick
-	(*ConfigureProcessor)(nil), // 45: flow.v1.ConfigureProcessor
-	(*ConfigureSocket)(nil),    // 46: flow.v1.ConfigureSocket
-	(*Schedule)(nil),           // 47: flow.v1.Schedule
-	(*ScheduleState)(nil),      // 48: flow.v1.ScheduleState
-	(*Leap)(nil),               // 49: flow.v1.Leap
-	(*FireSchedule)(nil),       // 50: flow.v1.FireSchedule
-	(*Retention)(nil),          // 51: flow.v1.Retention
-	(*PlugTo)(nil),             // 52: flow.v1.PlugTo
-	(*PlugFrom)(nil),           // 53: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),       // 54: flow.v1.RemoveSocket
-	(*MoveSink)(nil),           // 55: flow.v1.MoveSink
-	(*SinkMove)(nil),           // 56: flow.v1.SinkMove
-	(*RemoveSink)(nil),         // 57: flow.v1.RemoveSink
-	(*RemoveProcessor)(nil),    // 58: flow.v1.RemoveProcessor
-	(*Deliver)(nil),            // 59: flow.v1.Deliver
-	(*Parcel)(nil),             // 60: flow.v1.Parcel
-	(*Delivered)(nil),          // 61: flow.v1.Delivered
-	(*Found)(nil),              // 62: flow.v1.Found
-	(*NodeInfo)(nil),           // 63: flow.v1.NodeInfo
-	(*NodeUp)(nil),             // 64: flow.v1.NodeUp
-	(*NodeDown)(nil),           // 65: flow.v1.NodeDown
-	(*NodeRemove)(nil),         // 66: flow.v1.NodeRemove
-	(*Create)(nil),             // 67: flow.v1.Create
-	(*By)(nil),                 // 68: flow.v1.By
-	(*Function)(nil),           // 69: flow.v1.Function
-	(*Parameter)(nil),          // 70: flow.v1.Parameter
-	(*Update)(nil),             // 71: flow.v1.Update
-	(*Delete)(nil),             // 72: flow.v1.Delete
-	(*ApplyChanges)(nil),       // 73: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 74: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 75: flow.v1.SocketPlace
-	(*Point)(nil),              // 76: flow.v1.Point
-	(*ModelChange)(nil),        // 77: flow.v1.ModelChange
-	(*Report)(nil),             // 78: flow.v1.Report
-	(*DeploymentReport)(nil),   // 79: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 80: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 81: flow.v1.RaiseFeatureLevel
-	(*SetFeatureLevel)(nil),    // 82: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 83: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 84: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 85: flow.v1.ErrorInfo
-	(*Reply)(nil),              // 86: flow.v1.Reply
-	(*Replies)(nil),            // 87: flow.v1.Replies
-	(*ChunkPut)(nil),           // 88: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 89: flow.v1.Enqueued
-	(*Changed)(nil),            // 90: flow.v1.Changed
-	(*Deliveries)(nil),         // 91: flow.v1.Deliveries
-	(*Completed)(nil),          // 92: flow.v1.Completed
-	(*CallReply)(nil),          // 93: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 94: flow.v1.DeadLetter
-	(*Start)(nil),              // 95: flow.v1.Start
-	(*Abort)(nil),              // 96: flow.v1.Abort
-	(*Scheduled)(nil),          // 97: flow.v1.Scheduled
-	(*Ended)(nil),              // 98: flow.v1.Ended
-	(*Code)(nil),               // 99: flow.v1.Code
-	(*Object)(nil),             // 100: flow.v1.Object
-	(ArgumentKind)(0),          // 101: flow.v1.ArgumentKind
-	(Kind)(0),                  // 102: flow.v1.Kind
+	(*Loop)(nil),               // 12: flow.v1.Loop
+	(*StepPolicy)(nil),         // 13: flow.v1.StepPolicy
+	(*Awaited)(nil),            // 14: flow.v1.Awaited
+	(*Arrival)(nil),            // 15: flow.v1.Arrival
+	(*Enqueue)(nil),            // 16: flow.v1.Enqueue
+	(*Arrive)(nil),             // 17: flow.v1.Arrive
+	(*ConfigureQueue)(nil),     // 18: flow.v1.ConfigureQueue
+	(*Binding)(nil),            // 19: flow.v1.Binding
+	(*Bind)(nil),               // 20: flow.v1.Bind
+	(*RemoveQueue)(nil),        // 21: flow.v1.RemoveQueue
+	(*Publish)(nil),            // 22: flow.v1.Publish
+	(*FanOut)(nil),             // 23: flow.v1.FanOut
+	(*Copy)(nil),               // 24: flow.v1.Copy
+	(*RedriveDead)(nil),        // 25: flow.v1.RedriveDead
+	(*DropDead)(nil),           // 26: flow.v1.DropDead
+	(*EditDead)(nil),           // 27: flow.v1.EditDead
+	(*Part)(nil),               // 28: flow.v1.Part
+	(*StartWorkflow)(nil),      // 29: flow.v1.StartWorkflow
+	(*Rerun)(nil),              // 30: flow.v1.Rerun
+	(*Place)(nil),              // 31: flow.v1.Place
+	(*Steer)(nil),              // 32: flow.v1.Steer
+	(*Answer)(nil),             // 33: flow.v1.Answer
+	(*BeginStep)(nil),          // 34: flow.v1.BeginStep
+	(*EndedStep)(nil),          // 35: flow.v1.EndedStep
+	(*Throttle)(nil),           // 36: flow.v1.Throttle
+	(*PutChunk)(nil),           // 37: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),       // 38: flow.v1.EnqueueBatch
+	(*Grant)(nil),              // 39: flow.v1.Grant
+	(*Revoke)(nil),             // 40: flow.v1.Revoke
+	(*EndSession)(nil),         // 41: flow.v1.EndSession
+	(*Complete)(nil),           // 42: flow.v1.Complete
+	(*CompleteBatch)(nil),      // 43: flow.v1.CompleteBatch
+	(*Cancel)(nil),             // 44: flow.v1.Cancel
+	(*Tick)(nil),               // 45: flow.v1.Tick
+	(*ConfigureProcessor)(nil), // 46: flow.v1.ConfigureProcessor
+	(*ConfigureSocket)(nil),    // 47: flow.v1.ConfigureSocket
+	(*Schedule)(nil),           // 48: flow.v1.Schedule
+	(*ScheduleState)(nil),      // 49: flow.v1.ScheduleState
+	(*Leap)(nil),               // 50: flow.v1.Leap
+	(*FireSchedule)(nil),       // 51: flow.v1.FireSchedule
+	(*Retention)(nil),          // 52: flow.v1.Retention
+	(*PlugTo)(nil),             // 53: flow.v1.PlugTo
+	(*PlugFrom)(nil),           // 54: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),       // 55: flow.v1.RemoveSocket
+	(*MoveSink)(nil),           // 56: flow.v1.MoveSink
+	(*SinkMove)(nil),           // 57: flow.v1.SinkMove
+	(*RemoveSink)(nil),         // 58: flow.v1.RemoveSink
+	(*RemoveProcessor)(nil),    // 59: flow.v1.RemoveProcessor
+	(*Deliver)(nil),            // 60: flow.v1.Deliver
+	(*Parcel)(nil),             // 61: flow.v1.Parcel
+	(*Delivered)(nil),          // 62: flow.v1.Delivered
+	(*Found)(nil),              // 63: flow.v1.Found
+	(*NodeInfo)(nil),           // 64: flow.v1.NodeInfo
+	(*NodeUp)(nil),             // 65: flow.v1.NodeUp
+	(*NodeDown)(nil),           // 66: flow.v1.NodeDown
+	(*NodeRemove)(nil),         // 67: flow.v1.NodeRemove
+	(*Create)(nil),             // 68: flow.v1.Create
+	(*By)(nil),                 // 69: flow.v1.By
+	(*Function)(nil),           // 70: flow.v1.Function
+	(*Parameter)(nil),          // 71: flow.v1.Parameter
+	(*Update)(nil),             // 72: flow.v1.Update
+	(*Delete)(nil),             // 73: flow.v1.Delete
+	(*ApplyChanges)(nil),       // 74: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 75: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 76: flow.v1.SocketPlace
+	(*Point)(nil),              // 77: flow.v1.Point
+	(*ModelChange)(nil),        // 78: flow.v1.ModelChange
+	(*Report)(nil),             // 79: flow.v1.Report
+	(*DeploymentReport)(nil),   // 80: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 81: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 82: flow.v1.RaiseFeatureLevel
+	(*SetFeatureLevel)(nil),    // 83: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 84: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 85: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 86: flow.v1.ErrorInfo
+	(*Reply)(nil),              // 87: flow.v1.Reply
+	(*Replies)(nil),            // 88: flow.v1.Replies
+	(*ChunkPut)(nil),           // 89: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 90: flow.v1.Enqueued
+	(*Changed)(nil),            // 91: flow.v1.Changed
+	(*Deliveries)(nil),         // 92: flow.v1.Deliveries
+	(*Completed)(nil),          // 93: flow.v1.Completed
+	(*CallReply)(nil),          // 94: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 95: flow.v1.DeadLetter
+	(*Start)(nil),              // 96: flow.v1.Start
+	(*Abort)(nil),              // 97: flow.v1.Abort
+	(*Scheduled)(nil),          // 98: flow.v1.Scheduled
+	(*Ended)(nil),              // 99: flow.v1.Ended
+	(*Code)(nil),               // 100: flow.v1.Code
+	(*Object)(nil),             // 101: flow.v1.Object
+	(ArgumentKind)(0),          // 102: flow.v1.ArgumentKind
+	(Kind)(0),                  // 103: flow.v1.Kind
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	7,   // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -9198,96 +9310,98 @@ var file_messages_commands_proto_depIdxs = []int32{
 	8,   // 3: flow.v1.Call.error:type_name -> flow.v1.Failure
 	6,   // 4: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
 	11,  // 5: flow.v1.Call.step:type_name -> flow.v1.Step
-	13,  // 6: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	29,  // 7: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	12,  // 8: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	1,   // 9: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	6,   // 10: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	6,   // 11: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	51,  // 12: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	18,  // 13: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	6,   // 14: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	21,  // 15: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	23,  // 16: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	6,   // 17: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	2,   // 18: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	6,   // 19: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	12,  // 20: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	15,  // 21: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	27,  // 22: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	29,  // 23: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	30,  // 24: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	15,  // 25: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	11,  // 26: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	11,  // 27: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 28: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	8,   // 29: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	6,   // 30: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	3,   // 31: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	8,   // 32: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	7,   // 33: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	41,  // 34: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	99,  // 35: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	52,  // 36: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	53,  // 37: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	70,  // 38: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	51,  // 39: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	47,  // 40: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	47,  // 41: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	49,  // 42: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	6,   // 43: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	56,  // 44: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	60,  // 45: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	63,  // 46: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	63,  // 47: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	100, // 48: flow.v1.Create.object:type_name -> flow.v1.Object
-	69,  // 49: flow.v1.Create.functions:type_name -> flow.v1.Function
-	68,  // 50: flow.v1.Create.by:type_name -> flow.v1.By
-	70,  // 51: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	101, // 52: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	102, // 53: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	100, // 54: flow.v1.Update.object:type_name -> flow.v1.Object
-	69,  // 55: flow.v1.Update.functions:type_name -> flow.v1.Function
-	68,  // 56: flow.v1.Update.by:type_name -> flow.v1.By
-	102, // 57: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	68,  // 58: flow.v1.Delete.by:type_name -> flow.v1.By
-	77,  // 59: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	68,  // 60: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	75,  // 61: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	76,  // 62: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	67,  // 63: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	71,  // 64: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	72,  // 65: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	79,  // 66: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	100, // 67: flow.v1.Report.workers:type_name -> flow.v1.Object
-	83,  // 68: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	83,  // 69: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	4,   // 70: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	85,  // 71: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	89,  // 72: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	90,  // 73: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	92,  // 74: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	93,  // 75: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	87,  // 76: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	88,  // 77: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	86,  // 78: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 79: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	100, // 80: flow.v1.Changed.object:type_name -> flow.v1.Object
-	91,  // 81: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	100, // 82: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 83: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	10,  // 84: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	10,  // 85: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	6,   // 86: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	5,   // 87: flow.v1.Start.again:type_name -> flow.v1.Again
-	99,  // 88: flow.v1.Start.code:type_name -> flow.v1.Code
-	48,  // 89: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	10,  // 90: flow.v1.Ended.call:type_name -> flow.v1.Call
-	91,  // [91:91] is the sub-list for method output_type
-	91,  // [91:91] is the sub-list for method input_type
-	91,  // [91:91] is the sub-list for extension type_name
-	91,  // [91:91] is the sub-list for extension extendee
-	0,   // [0:91] is the sub-list for field type_name
+	14,  // 6: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	30,  // 7: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	13,  // 8: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	12,  // 9: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	1,   // 10: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	6,   // 11: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	6,   // 12: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	52,  // 13: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	19,  // 14: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	6,   // 15: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	22,  // 16: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	24,  // 17: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	6,   // 18: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	2,   // 19: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	6,   // 20: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	13,  // 21: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	16,  // 22: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	28,  // 23: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	30,  // 24: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	31,  // 25: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	16,  // 26: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	11,  // 27: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	11,  // 28: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 29: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	8,   // 30: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	29,  // 31: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	6,   // 32: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	3,   // 33: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	8,   // 34: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	7,   // 35: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	42,  // 36: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	100, // 37: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	53,  // 38: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	54,  // 39: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	71,  // 40: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	52,  // 41: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	48,  // 42: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	48,  // 43: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	50,  // 44: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	6,   // 45: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	57,  // 46: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	61,  // 47: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	64,  // 48: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	64,  // 49: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	101, // 50: flow.v1.Create.object:type_name -> flow.v1.Object
+	70,  // 51: flow.v1.Create.functions:type_name -> flow.v1.Function
+	69,  // 52: flow.v1.Create.by:type_name -> flow.v1.By
+	71,  // 53: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	102, // 54: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	103, // 55: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	101, // 56: flow.v1.Update.object:type_name -> flow.v1.Object
+	70,  // 57: flow.v1.Update.functions:type_name -> flow.v1.Function
+	69,  // 58: flow.v1.Update.by:type_name -> flow.v1.By
+	103, // 59: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	69,  // 60: flow.v1.Delete.by:type_name -> flow.v1.By
+	78,  // 61: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	69,  // 62: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	76,  // 63: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	77,  // 64: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	68,  // 65: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	72,  // 66: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	73,  // 67: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	80,  // 68: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	101, // 69: flow.v1.Report.workers:type_name -> flow.v1.Object
+	84,  // 70: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	84,  // 71: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	4,   // 72: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	86,  // 73: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	90,  // 74: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	91,  // 75: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	93,  // 76: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	94,  // 77: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	88,  // 78: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	89,  // 79: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	87,  // 80: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 81: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	101, // 82: flow.v1.Changed.object:type_name -> flow.v1.Object
+	92,  // 83: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	101, // 84: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 85: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	10,  // 86: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	10,  // 87: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	6,   // 88: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	5,   // 89: flow.v1.Start.again:type_name -> flow.v1.Again
+	100, // 90: flow.v1.Start.code:type_name -> flow.v1.Code
+	49,  // 91: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	10,  // 92: flow.v1.Ended.call:type_name -> flow.v1.Call
+	93,  // [93:93] is the sub-list for method output_type
+	93,  // [93:93] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -9297,15 +9411,15 @@ func file_messages_commands_proto_init() {
 	}
 	file_messages_model_proto_init()
 	file_messages_options_proto_init()
-	file_messages_commands_proto_msgTypes[6].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[23].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[40].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[71].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[7].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[24].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[41].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[72].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[80].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[81].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -9319,7 +9433,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   93,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

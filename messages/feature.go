@@ -42,6 +42,8 @@ package messages
 //	   views: the model keeps where sockets are drawn, and earlier texts of functions
 //	7  paths: a processor keeps its path over HTTP against those that ask for it later
 //	   closing: partitions are told of no credentials in clear, and a closed network cuts the log that has some
+//	   loops: an answer in the last place of a workflow that was an answer takes its place, and cycles are refused
+//	   long lists: workflows join and split large lists in pieces, and so up to the size of any value
 const FeatureLevel = 7
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -156,3 +158,10 @@ const LevelPaths = 7
 // LevelClosing is the level from which on partitions are told of no credentials in clear, and the model notes that its
 // log is from a release that wrote some.
 const LevelClosing = 7
+
+// LevelLoops is the level from which on the rounds of a loop take each other's place, and an answer that leads
+// straight back to the same call is refused.
+const LevelLoops = 7
+
+// LevelLongLists is the level from which on workflows join and split large lists in pieces.
+const LevelLongLists = 7

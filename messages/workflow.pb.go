@@ -222,6 +222,7 @@ type Alarm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`         // microseconds
 	Rested        int64                  `protobuf:"varint,2,opt,name=rested,proto3" json:"rested,omitempty"` // that its workflow had been paused for when it was set
+	Limit         int64                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // of a time-out that an earlier round of a loop has left: its milliseconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -270,6 +271,13 @@ func (x *Alarm) GetRested() int64 {
 	return 0
 }
 
+func (x *Alarm) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
 // OpenList is a parallel or a map of which members are to come or under way.
 type OpenList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -279,7 +287,10 @@ type OpenList struct {
 	UnderWay      uint32                 `protobuf:"varint,4,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"`
 	Ended         uint32                 `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`
 	Failed        uint32                 `protobuf:"varint,6,opt,name=failed,proto3" json:"failed,omitempty"`
-	Input         []byte                 `protobuf:"bytes,7,opt,name=input,proto3" json:"input,omitempty"` // of a parallel: what comes in; empty: nothing
+	Input         []byte                 `protobuf:"bytes,7,opt,name=input,proto3" json:"input,omitempty"`         // of a parallel: what comes in; empty: nothing. Of a map that splits: its list
+	Size          uint64                 `protobuf:"varint,8,opt,name=size,proto3" json:"size,omitempty"`          // bytes of the list that the ended members make; 0: they are not counted
+	Splitting     *Splitting             `protobuf:"bytes,9,opt,name=splitting,proto3" json:"splitting,omitempty"` // of a map over a large value
+	Joining       *Joining               `protobuf:"bytes,10,opt,name=joining,proto3" json:"joining,omitempty"`    // all members have ended, and their list takes several commands
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,6 +374,197 @@ func (x *OpenList) GetInput() []byte {
 	return nil
 }
 
+func (x *OpenList) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *OpenList) GetSplitting() *Splitting {
+	if x != nil {
+		return x.Splitting
+	}
+	return nil
+}
+
+func (x *OpenList) GetJoining() *Joining {
+	if x != nil {
+		return x.Joining
+	}
+	return nil
+}
+
+// Splitting is how far a large list has been read: once to count its elements, and again as they begin.
+type Splitting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Counted       bool                   `protobuf:"varint,1,opt,name=counted,proto3" json:"counted,omitempty"`
+	Offset        uint64                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`   // of the next byte
+	Element       uint64                 `protobuf:"varint,3,opt,name=element,proto3" json:"element,omitempty"` // while counting: offset of the element that it is in
+	Depth         uint32                 `protobuf:"varint,4,opt,name=depth,proto3" json:"depth,omitempty"`     // of the lists and objects that are open in that element
+	Quoted        bool                   `protobuf:"varint,5,opt,name=quoted,proto3" json:"quoted,omitempty"`
+	Escaped       bool                   `protobuf:"varint,6,opt,name=escaped,proto3" json:"escaped,omitempty"`
+	AheadFrom     uint32                 `protobuf:"varint,7,opt,name=ahead_from,json=aheadFrom,proto3" json:"ahead_from,omitempty"` // the elements from this one on, and before ahead_to, were read ahead into a page
+	AheadTo       uint32                 `protobuf:"varint,8,opt,name=ahead_to,json=aheadTo,proto3" json:"ahead_to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Splitting) Reset() {
+	*x = Splitting{}
+	mi := &file_messages_workflow_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Splitting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Splitting) ProtoMessage() {}
+
+func (x *Splitting) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_workflow_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Splitting.ProtoReflect.Descriptor instead.
+func (*Splitting) Descriptor() ([]byte, []int) {
+	return file_messages_workflow_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Splitting) GetCounted() bool {
+	if x != nil {
+		return x.Counted
+	}
+	return false
+}
+
+func (x *Splitting) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *Splitting) GetElement() uint64 {
+	if x != nil {
+		return x.Element
+	}
+	return 0
+}
+
+func (x *Splitting) GetDepth() uint32 {
+	if x != nil {
+		return x.Depth
+	}
+	return 0
+}
+
+func (x *Splitting) GetQuoted() bool {
+	if x != nil {
+		return x.Quoted
+	}
+	return false
+}
+
+func (x *Splitting) GetEscaped() bool {
+	if x != nil {
+		return x.Escaped
+	}
+	return false
+}
+
+func (x *Splitting) GetAheadFrom() uint32 {
+	if x != nil {
+		return x.AheadFrom
+	}
+	return 0
+}
+
+func (x *Splitting) GetAheadTo() uint32 {
+	if x != nil {
+		return x.AheadTo
+	}
+	return 0
+}
+
+// Joining is how far a large list has been written.
+type Joining struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         []byte                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`    // its reference
+	Chunks        uint32                 `protobuf:"varint,2,opt,name=chunks,proto3" json:"chunks,omitempty"` // that are written
+	Member        uint32                 `protobuf:"varint,3,opt,name=member,proto3" json:"member,omitempty"` // that the next chunk begins in
+	Offset        uint64                 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"` // where in that member's text
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Joining) Reset() {
+	*x = Joining{}
+	mi := &file_messages_workflow_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Joining) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Joining) ProtoMessage() {}
+
+func (x *Joining) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_workflow_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Joining.ProtoReflect.Descriptor instead.
+func (*Joining) Descriptor() ([]byte, []int) {
+	return file_messages_workflow_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Joining) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *Joining) GetChunks() uint32 {
+	if x != nil {
+		return x.Chunks
+	}
+	return 0
+}
+
+func (x *Joining) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+func (x *Joining) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
 // FormerCodes is what a partition keeps of code that a processor ran before: workflows that
 // were sent while it served go on with it.
 type FormerCodes struct {
@@ -375,7 +577,7 @@ type FormerCodes struct {
 
 func (x *FormerCodes) Reset() {
 	*x = FormerCodes{}
-	mi := &file_messages_workflow_proto_msgTypes[4]
+	mi := &file_messages_workflow_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +589,7 @@ func (x *FormerCodes) String() string {
 func (*FormerCodes) ProtoMessage() {}
 
 func (x *FormerCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[4]
+	mi := &file_messages_workflow_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +602,7 @@ func (x *FormerCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerCodes.ProtoReflect.Descriptor instead.
 func (*FormerCodes) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{4}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FormerCodes) GetCodes() []*FormerCode {
@@ -428,7 +630,7 @@ type FormerCode struct {
 
 func (x *FormerCode) Reset() {
 	*x = FormerCode{}
-	mi := &file_messages_workflow_proto_msgTypes[5]
+	mi := &file_messages_workflow_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -440,7 +642,7 @@ func (x *FormerCode) String() string {
 func (*FormerCode) ProtoMessage() {}
 
 func (x *FormerCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[5]
+	mi := &file_messages_workflow_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,7 +655,7 @@ func (x *FormerCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerCode.ProtoReflect.Descriptor instead.
 func (*FormerCode) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{5}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FormerCode) GetUntil() uint64 {
@@ -492,10 +694,11 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\x05rerun\x18\v \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x10\n" +
 	"\x03old\x18\f \x01(\x04R\x03old\x12\x16\n" +
 	"\x06pinned\x18\x0e \x01(\x04R\x06pinned\x12\x14\n" +
-	"\x05keeps\x18\r \x01(\bR\x05keeps\"/\n" +
+	"\x05keeps\x18\r \x01(\bR\x05keeps\"E\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06rested\x18\x02 \x01(\x03R\x06rested\"\xad\x01\n" +
+	"\x06rested\x18\x02 \x01(\x03R\x06rested\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\x03R\x05limit\"\x9f\x02\n" +
 	"\bOpenList\x12\x18\n" +
 	"\amembers\x18\x01 \x01(\rR\amembers\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\rR\x04next\x12\x12\n" +
@@ -503,7 +706,26 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\tunder_way\x18\x04 \x01(\rR\bunderWay\x12\x14\n" +
 	"\x05ended\x18\x05 \x01(\rR\x05ended\x12\x16\n" +
 	"\x06failed\x18\x06 \x01(\rR\x06failed\x12\x14\n" +
-	"\x05input\x18\a \x01(\fR\x05input\"V\n" +
+	"\x05input\x18\a \x01(\fR\x05input\x12\x12\n" +
+	"\x04size\x18\b \x01(\x04R\x04size\x120\n" +
+	"\tsplitting\x18\t \x01(\v2\x12.flow.v1.SplittingR\tsplitting\x12*\n" +
+	"\ajoining\x18\n" +
+	" \x01(\v2\x10.flow.v1.JoiningR\ajoining\"\xd9\x01\n" +
+	"\tSplitting\x12\x18\n" +
+	"\acounted\x18\x01 \x01(\bR\acounted\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x18\n" +
+	"\aelement\x18\x03 \x01(\x04R\aelement\x12\x14\n" +
+	"\x05depth\x18\x04 \x01(\rR\x05depth\x12\x16\n" +
+	"\x06quoted\x18\x05 \x01(\bR\x06quoted\x12\x18\n" +
+	"\aescaped\x18\x06 \x01(\bR\aescaped\x12\x1d\n" +
+	"\n" +
+	"ahead_from\x18\a \x01(\rR\taheadFrom\x12\x19\n" +
+	"\bahead_to\x18\b \x01(\rR\aaheadTo\"g\n" +
+	"\aJoining\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\fR\x05value\x12\x16\n" +
+	"\x06chunks\x18\x02 \x01(\rR\x06chunks\x12\x16\n" +
+	"\x06member\x18\x03 \x01(\rR\x06member\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\x04R\x06offset\"V\n" +
 	"\vFormerCodes\x12)\n" +
 	"\x05codes\x18\x01 \x03(\v2\x13.flow.v1.FormerCodeR\x05codes\x12\x1c\n" +
 	"\tforgotten\x18\x02 \x01(\x04R\tforgotten\"E\n" +
@@ -524,28 +746,32 @@ func file_messages_workflow_proto_rawDescGZIP() []byte {
 	return file_messages_workflow_proto_rawDescData
 }
 
-var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_messages_workflow_proto_goTypes = []any{
 	(*Parts)(nil),         // 0: flow.v1.Parts
 	(*WorkflowState)(nil), // 1: flow.v1.WorkflowState
 	(*Alarm)(nil),         // 2: flow.v1.Alarm
 	(*OpenList)(nil),      // 3: flow.v1.OpenList
-	(*FormerCodes)(nil),   // 4: flow.v1.FormerCodes
-	(*FormerCode)(nil),    // 5: flow.v1.FormerCode
-	(*Part)(nil),          // 6: flow.v1.Part
-	(*Rerun)(nil),         // 7: flow.v1.Rerun
-	(*Code)(nil),          // 8: flow.v1.Code
+	(*Splitting)(nil),     // 4: flow.v1.Splitting
+	(*Joining)(nil),       // 5: flow.v1.Joining
+	(*FormerCodes)(nil),   // 6: flow.v1.FormerCodes
+	(*FormerCode)(nil),    // 7: flow.v1.FormerCode
+	(*Part)(nil),          // 8: flow.v1.Part
+	(*Rerun)(nil),         // 9: flow.v1.Rerun
+	(*Code)(nil),          // 10: flow.v1.Code
 }
 var file_messages_workflow_proto_depIdxs = []int32{
-	6, // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
-	7, // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
-	5, // 2: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
-	8, // 3: flow.v1.FormerCode.code:type_name -> flow.v1.Code
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	8,  // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
+	9,  // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
+	4,  // 2: flow.v1.OpenList.splitting:type_name -> flow.v1.Splitting
+	5,  // 3: flow.v1.OpenList.joining:type_name -> flow.v1.Joining
+	7,  // 4: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
+	10, // 5: flow.v1.FormerCode.code:type_name -> flow.v1.Code
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_messages_workflow_proto_init() }
@@ -561,7 +787,7 @@ func file_messages_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_workflow_proto_rawDesc), len(file_messages_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -68,6 +68,7 @@ const (
 	StopMisses     Bug = "stop-misses"     // a workflow that ends does not cancel steps that are still in their mailbox
 	SecondFailure  Bug = "second-failure"  // of two steps that fail in one command, the second is told
 	PauseForgotten Bug = "pause-forgotten" // a pause is not kept in the state, where a new leader would find it
+	RoundForgets   Bug = "round-forgets"   // the next round of a loop has neither the pause nor the time-out of the one before
 )
 
 // Mistakes in what calls lead to.

@@ -42,8 +42,9 @@ type world struct {
 	LetGo func()
 
 	Live      func(after *messages.LogPlace) *messages.PrintedAnswer
-	Prints    string // each call, by its end
-	Fails     string // name of a function that fails, besides fails
+	Prints    string                       // each call, by its end
+	Fails     string                       // name of a function that fails, besides fails
+	Answers   func(*messages.Start) []byte // gives the workflow that a function answers with, encoded; nil: it gives a result
 	Busy      []*messages.SlotInfo
 	Graces    []time.Duration // that the node was told for its running calls
 	Older     bool            // the node knows of no grace
@@ -186,6 +187,9 @@ func (w *world) work(from messages.GroupID, s *messages.Start) {
 		done.Failure = &messages.Failure{Type: "ValueError", Message: "no", Traceback: "Traceback …"}
 	default:
 		done.Result, done.Log = first, []byte(w.Prints)
+		if w.Answers != nil {
+			done.Workflow = w.Answers(s)
+		}
 	}
 	w.Change(from, done)
 }

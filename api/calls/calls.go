@@ -58,20 +58,31 @@ func (s *Service) Result(ctx context.Context, request *connect.Request[messages.
 	}
 	wait, cancel := rpc.WithTimeout(ctx, limit)
 	defer cancel()
+	info, err := s.result(ctx, wait, op, id, limit)
+	if err == nil && info.Round > 0 && info.Joined != "" { // a past round leads on to the call that waits for its loop
+		head, _ := messages.ParseCallID(info.Joined)
+		if info, err = s.result(ctx, wait, op, head, limit); err == nil {
+			info.Id, info.Joined = id.String(), info.Id
+		}
+	}
+	return rpc.Respond(info, err)
+}
+
+// result gives a call when it has ended, or how it stands when the wait of limit has.
+func (s *Service) result(ctx, wait context.Context, op string, id messages.CallID, limit time.Duration) (info *messages.CallInfo, err error) {
 	call := s.ended(wait, &messages.CallQuery{Id: id.Bytes()})
 	if call == nil {
 		call, err = s.cluster.Await(wait, id)
 	}
 	if err != nil && rpc.TimedOut(ctx, wait) {
-		info, err := s.Reached(ctx, op, id, messages.Errorf(messages.Deadline, op, "call "+id.String(), "its state could not be read within %v", limit).
+		return s.Reached(ctx, op, id, messages.Errorf(messages.Deadline, op, "call "+id.String(), "its state could not be read within %v", limit).
 			WithHint("ask again: the partition that holds it does not answer now"))
-		return rpc.Respond(info, err)
 	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
 	}
-	info, err := s.describeWithin(ctx, wait, call)
-	return rpc.Respond(withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
+	info, err = s.describeWithin(ctx, wait, call)
+	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
 }
 
 func (s *Service) GetCall(ctx context.Context, request *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error) {

@@ -40,6 +40,11 @@ func Info(c *messages.Call) *messages.CallInfo {
 	}
 	info.Plug, info.Joined = c.Plug, IDText(c.Joined)
 	info.RoutingKey, info.Path = c.RoutingKey, c.GetStep().GetPath()
+	if loop := c.Step.GetLoop(); loop != nil {
+		if info.Round = loop.Round; loop.Passed {
+			info.Joined = IDText(loop.Call)
+		}
+	}
 	for _, parent := range c.Parents {
 		info.Parents = append(info.Parents, IDText(parent))
 	}

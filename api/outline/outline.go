@@ -26,7 +26,11 @@ func Plan(name string, root *tree.Part) *messages.WorkflowInfo {
 
 // Outline shows the part at a path; an empty path is the whole. The error says that there is no such part.
 func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, error) {
-	title := strings.TrimSuffix(fmt.Sprintf("workflow %s  %s: %s", r.call.Socket, r.call.State, r.call.Waiting), ": ")
+	name := r.call.Socket
+	if r.call.Round > 1 || r.call.Joined != "" {
+		name += fmt.Sprintf(", round %d", r.call.Round)
+	}
+	title := strings.TrimSuffix(fmt.Sprintf("workflow %s  %s: %s", name, r.call.State, r.call.Waiting), ": ")
 	d := &drawing{Run: r, info: &messages.WorkflowInfo{Call: r.call, Lines: []string{title}}}
 	if path == "" || path == tree.Root {
 		d.whole(root)

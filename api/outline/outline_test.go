@@ -114,3 +114,25 @@ func TestAPlanHasAllThatMayRun(t *testing.T) {
 		t.Errorf("it is\n%s\nand should be\n%s", got, want)
 	}
 }
+
+// TestALoopIsShownByItsLatestRound: past ones are neither kept nor counted.
+func TestALoopIsShownByItsLatestRound(t *testing.T) {
+	calls := []*messages.CallInfo{
+		{Id: "head", Flowparent: "w", Path: "0", State: "running", Workflow: "r2"},
+		{Id: "r1", Flowparent: "head", Path: "0", State: "finished", IsWorkflow: true, Round: 1, Joined: "head"},
+		{Id: "s1", Flowparent: "r1", Path: "1", State: "finished", Round: 1, Joined: "head"},
+		{Id: "r2", Flowparent: "head", Path: "0", State: "running", IsWorkflow: true, Round: 2},
+	}
+	r := runOf(calls)
+	shows(t, r, read(t, `{"pipeline": ["poll", "fetch"]}`), "", `
+├ 0     poll  running, in round 2 of its loop  (flowcli workflow show head)
+└ 1     fetch  not begun`)
+	if r.Counted != 2 {
+		t.Errorf("%d calls are counted", r.Counted)
+	}
+	r = NewRun(calls[1])
+	r.Add(calls...)
+	shows(t, r, read(t, `{"pipeline": [{"sleep": 60}, "poll"]}`), "", `
+├ 0     sleep 1m
+└ 1     poll  finished, on to round 2  (flowcli workflow show head)`)
+}

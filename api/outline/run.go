@@ -24,8 +24,9 @@ const (
 
 // Run is a workflow with the calls that it has made.
 type Run struct {
-	ToCome map[string]uint32 // members that open lists have yet to begin, by path
-	CutAt  int               // only so many calls were read; 0: all were
+	ToCome  map[string]uint32 // members that open lists have yet to begin, by path
+	CutAt   int               // only so many calls were read; 0: all were
+	Counted int               // calls that were added, without those of past rounds of loops
 
 	call    *messages.CallInfo
 	all     []*step
@@ -33,6 +34,8 @@ type Run struct {
 	byPath  map[string]*step   // a member of a map that is a workflow gives way to its step of the same path
 	members map[string][]*step // by the path of their list
 	begun   map[string]bool    // paths of or_else parts that have a call
+	waiting map[string]*step   // calls that wait for a workflow, by their id
+	past    map[string]bool    // ids of past rounds, and of the workflows in them
 }
 
 // step is the little that is kept of a call, since there may be 100,000.
@@ -45,12 +48,20 @@ type step struct {
 
 // NewRun begins with the workflow's own call.
 func NewRun(call *messages.CallInfo) *Run {
-	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{}, begun: map[string]bool{}}
+	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{}, begun: map[string]bool{},
+		waiting: map[string]*step{}, past: map[string]bool{}}
 }
 
 // Add takes calls of the run, the oldest first, and keeps those that are steps.
 func (r *Run) Add(calls ...*messages.CallInfo) {
 	for _, call := range calls {
+		if r.past[call.Flowparent] || call.IsWorkflow && call.Joined != "" && call.Id != r.call.Id {
+			if call.IsWorkflow || call.Workflow != "" {
+				r.past[call.Id] = true
+			}
+			continue
+		}
+		r.Counted++
 		own, within := r.callers[call.Flowparent]
 		if !within || call.Plug != "" {
 			continue
@@ -60,6 +71,12 @@ func (r *Run) Add(calls ...*messages.CallInfo) {
 		if s.workflow {
 			// The workflow that a function answers with is another tree, with paths of its own.
 			r.callers[call.Id] = own && call.IsWorkflow
+		}
+		if call.Workflow != "" && !s.failed {
+			r.waiting[call.Id] = s
+		}
+		if head := r.waiting[call.Flowparent]; head != nil && call.Round > 1 {
+			head.detail = fmt.Sprintf(", in round %d of its loop  (flowcli workflow show %s)", call.Round, head.id)
 		}
 		if own {
 			r.place(s)
@@ -85,6 +102,8 @@ func stepOf(call *messages.CallInfo) *step {
 	case s.failed:
 		message, _, _ := strings.Cut(call.Error.Message, "\n")
 		s.detail = fmt.Sprintf(": %s: %.*s  (flowcli task show %s)", call.Error.Type, mostMessage, message, call.Id)
+	case call.Round > 0 && call.Joined != "":
+		s.detail = fmt.Sprintf(", on to round %d  (flowcli workflow show %s)", call.Round+1, call.Joined)
 	case call.Workflow != "":
 		s.detail = ", by a workflow of its own  (flowcli workflow show " + call.Workflow + ")"
 	case call.Finished != 0 && call.Started != 0:

@@ -2,6 +2,7 @@ package tasks
 
 import (
 	"context"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -13,6 +14,9 @@ import (
 
 // maxRead bounds the calls of a run that are read for an outline. The largest list fits.
 const maxRead = 101_000
+
+// clocksApart is by how much the clocks of two partitions may differ before an outline of a round misses steps.
+const clocksApart = 10 * time.Second
 
 // Check refuses a workflow as Submit would, and stores nothing.
 func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
@@ -54,7 +58,7 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	run := outline.NewRun(call)
-	if err := w.readSteps(ctx, run, call.Tracking); err != nil {
+	if err := w.readSteps(ctx, run, call); err != nil {
 		return nil, err
 	}
 	w.readProgress(ctx, run, call)
@@ -96,16 +100,22 @@ func documentOf(call *messages.CallInfo) *tree.Part {
 	return nil
 }
 
-// readSteps reads the calls of a run that the caller may see.
-func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, tracking string) error {
-	list := &messages.ListCallsRequest{Tracking: tracking, Ascend: true, Rows: messages.MaxPageRows}
-	for read := 0; read < maxRead; read += messages.MaxPageRows {
+// readSteps reads the calls of a workflow's run that the caller may see. Of a loop it reads only those
+// that came at about the time of the round: there may be 100,000 others.
+func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messages.CallInfo) error {
+	list := &messages.ListCallsRequest{Tracking: call.Tracking, Ascend: true, Rows: messages.MaxPageRows}
+	if call.Round > 1 {
+		list.Since = call.Received - clocksApart.Microseconds()
+	}
+	for run.Counted < maxRead {
 		page, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
 		if err != nil {
 			return err
 		}
-		run.Add(page.Msg.Calls...)
-		if list.PageToken = page.Msg.NextPageToken; list.PageToken == "" {
+		got := page.Msg.Calls
+		run.Add(got...)
+		behind := call.Joined != "" && len(got) > 0 && got[len(got)-1].Received > call.Finished+clocksApart.Microseconds()
+		if list.PageToken = page.Msg.NextPageToken; list.PageToken == "" || behind {
 			return nil
 		}
 	}

@@ -90,7 +90,8 @@ func (w *Workflows) change(ctx context.Context, op, text, owner string, header h
 	if err := rpc.Refusal(reply, err); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "workflow "+text)
 	}
-	info, err := w.Calls.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, position)
+	// Of a loop the latest round was steered, whichever was named.
+	info, err := w.Calls.Latest(bounded, &messages.CallQuery{Id: reply.GetCall().GetCall().GetId()}, position)
 	return rpc.Respond(info, rpc.Annotate(ctx, err, op, "workflow "+text))
 }
 
@@ -143,6 +144,9 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 		return nil, messages.Errorf(messages.Invalid, op, subject, "it is a call of socket %s, and no workflow", old.Name)
 	case old.Finished == 0:
 		return nil, messages.Errorf(messages.Conflict, op, subject, "it has not ended").WithHint("`flowcli workflow cancel` ends it")
+	case old.Step.GetLoop().GetPassed() && m.From == "":
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it is round %d of a loop, and the next took its place", old.Step.Loop.Round).
+			WithHint("flowcli rerun %s goes on where the loop failed", calls.IDText(old.Step.Loop.Call))
 	case old.State == messages.CallState_FINISHED && m.From == "":
 		return nil, messages.Errorf(messages.Invalid, op, subject, "it has finished: nothing is left to run").WithHint("name the part to begin with: --from of flowcli, from of the API; root is all of it")
 	}

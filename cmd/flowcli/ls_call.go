@@ -61,17 +61,24 @@ flowcli -o json ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	return cmd
 }
 
-// drawTree draws what a call caused: of a workflow its parts, which may be thousands of calls.
+// drawTree draws what a call caused: of a workflow its parts, which may be thousands of calls, and of a
+// loop the latest round.
 func (c *cli) drawTree(ctx context.Context, id string) error {
 	net, err := c.connectToLook()
 	if err != nil {
 		return err
 	}
-	if call, err := net.GetCall(ctx, id, false); err != nil || call.IsWorkflow {
-		if err != nil {
-			return err
-		}
+	call, err := net.GetCall(ctx, id, false)
+	if err != nil {
+		return err
+	}
+	if call.IsWorkflow {
 		return c.showWorkflow(ctx, id)
+	}
+	if call.Workflow != "" {
+		if latest, err := net.GetCall(ctx, call.Workflow, false); err == nil && latest.Round > 1 {
+			return c.showWorkflow(ctx, id)
+		}
 	}
 	return c.drawCalls(ctx, id, false)
 }

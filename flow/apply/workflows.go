@@ -27,9 +27,10 @@ func (ctx *Context) LetWorkflow(place uint64, do func(*workflow.Engine) workflow
 	ctx.Workflows = append(ctx.Workflows, WorkflowEvent{Place: place, Do: do})
 }
 
-// StepEnded notes that a call has ended, if it is a step of a workflow.
+// StepEnded notes that a call has ended, if it is a step of a workflow. Of one that has passed its
+// place to the next round of a loop there is no end to tell.
 func (ctx *Context) StepEnded(rec *call.Record, result []byte) {
-	if rec.Step == nil {
+	if rec.Step == nil || rec.Passed() {
 		return
 	}
 	m := &messages.EndedStep{Step: rec.Step, Call: rec.Id, State: rec.State}

@@ -21,7 +21,8 @@ const (
 	Paused    = "paused"
 	Resumed   = "resumed"
 	Responded = "answered"
-	TakenOver = "taken" // a step has its result from a workflow that ran before
+	TakenOver = "taken"  // a step has its result from a workflow that ran before
+	Passed    = "passed" // the next round of a loop has taken its place
 )
 
 // maxNote bounds what an event says.

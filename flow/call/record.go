@@ -75,6 +75,9 @@ func (r *Record) Answered() bool {
 	return len(r.Workflow) > 0 && r.State == messages.CallState_QUEUED
 }
 
+// Passed says whether the call is of a past round of a loop: it has finished, but its result means nothing.
+func (r *Record) Passed() bool { return r.Step.GetLoop().GetPassed() }
+
 // Place says where a call is kept.
 type Place struct {
 	Seq   uint64

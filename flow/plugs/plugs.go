@@ -4,6 +4,7 @@ package plugs
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 
 	"github.com/elasticcode/flow/flow/apply"
 	"github.com/elasticcode/flow/flow/call"
@@ -18,6 +19,9 @@ import (
 func Outgoing(plugs []*messages.PlugTo, rec *call.Record, e Ending) (all []*messages.Arrive) {
 	if len(plugs) == 0 || e.Taken {
 		return nil
+	}
+	if len(e.Routed) == 0 && slices.Contains(rec.Step.GetLoop().GetSockets(), rec.Socket) {
+		return nil // a call of the same socket waits for this loop, and fires them when it ends
 	}
 	kind, value := messages.FiredPlug(rec.State), e.Result
 	if kind == "" {

@@ -35,7 +35,7 @@ func ReferencesIn(m proto.Message) (refs []messages.Reference) {
 	case *messages.BeginStep:
 		refs = m.GetCall().GetArguments().References()
 	case *messages.EndedStep:
-		refs = messages.References(m.Result)
+		refs = append(messages.References(m.Result), messages.References(m.Brings...)...)
 	case *messages.FanOut:
 		refs = m.GetPublish().GetArguments().References()
 	}

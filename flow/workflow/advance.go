@@ -94,7 +94,8 @@ func (e *Engine) call(s Step, input []byte) {
 
 func (e *Engine) begin(s Step, input []byte) {
 	*e.budget--
-	e.out.Begin = append(e.out.Begin, Begin{s, e.part(s.Part), e.path(s), input, e.takes(s), e.state.Pinned, e.Source})
+	e.out.Begin = append(e.out.Begin, Begin{Step: s, Part: e.part(s.Part), Path: e.path(s), Input: input, Takes: e.takes(s),
+		Pinned: e.state.Pinned, Source: e.Source, First: e.state.Ended == 0, Last: e.isLast(s.Part)})
 }
 
 // leave hands on what a part has given.

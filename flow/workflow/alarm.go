@@ -26,8 +26,12 @@ func (e *Engine) alarm(n uint32) *messages.Alarm {
 }
 
 func (e *Engine) setAlarm(n uint32, at int64) {
-	e.keep(alarmKey(e.place, n), encode(&messages.Alarm{At: at, Rested: e.rested()}))
-	e.out.Alarms = append(e.out.Alarms, Alarm{Part: n, At: at})
+	e.keepAlarm(n, &messages.Alarm{At: at, Rested: e.rested()})
+}
+
+func (e *Engine) keepAlarm(n uint32, a *messages.Alarm) {
+	e.keep(alarmKey(e.place, n), encode(a))
+	e.out.Alarms = append(e.out.Alarms, Alarm{Part: n, At: a.At})
 }
 
 func (e *Engine) dropAlarm(n uint32) {
@@ -49,7 +53,7 @@ func (e *Engine) ring(n uint32) {
 	if a == nil || a.At > e.now || e.state.Over { // it was taken away, or set anew
 		return
 	}
-	if e.part(n).Kind == messages.PartKind_PART_SLEEP {
+	if n != inherited && e.part(n).Kind == messages.PartKind_PART_SLEEP {
 		e.tx.Delete(alarmKey(e.place, n))
 		if s := (Step{Part: n}); e.take(s) {
 			e.state.Ended++
@@ -62,13 +66,18 @@ func (e *Engine) ring(n uint32) {
 	case e.paused():
 		e.restsToo() // whoever lets it go on looks again
 	case late > 0:
-		e.setAlarm(n, a.At+late)
+		e.keepAlarm(n, &messages.Alarm{At: a.At + late, Rested: e.rested(), Limit: a.Limit})
+	case n == inherited:
+		e.end(nil, timedOut(a.Limit))
 	default:
 		e.halt(n)
 		e.Source = nil
-		limit := time.Duration(e.part(n).Time) * time.Millisecond
-		e.fails(Step{Part: n}, &messages.Failure{Type: "timeout", Message: "it has not ended within " + tree.TimeText(limit)})
+		e.fails(Step{Part: n}, timedOut(e.part(n).Time))
 	}
+}
+
+func timedOut(milliseconds int64) *messages.Failure {
+	return &messages.Failure{Type: "timeout", Message: "it has not ended within " + tree.TimeText(time.Duration(milliseconds)*time.Millisecond)}
 }
 
 // halt ends all that is under way of a part, which has neither ended nor failed.

@@ -67,7 +67,10 @@ func Check(view kv.View, place uint64) (steps []Step, errs []error) {
 		if under[n] != l.UnderWay || ended[n] != l.Ended || l.Next != l.UnderWay+l.Ended {
 			wrong("list %d has begun %d, %d under way and %d ended; its members say %d and %d", n, l.Next, l.UnderWay, l.Ended, under[n], ended[n])
 		}
-		if l.UnderWay > most(e.part(n)) || l.Ended == l.Members {
+		if _, due := view.Get(hungryKey(place, n)); inPieces(l) && !due {
+			wrong("list %d is half split or joined, and nothing goes on with it", n)
+		}
+		if l.UnderWay > most(e.part(n)) || l.Ended == l.Members && !inPieces(l) {
 			wrong("list %d has %d of %d members under way, and %d ended", n, l.UnderWay, l.Members, l.Ended)
 		}
 	}

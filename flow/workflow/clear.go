@@ -78,11 +78,13 @@ func (e *Engine) cleared() (from, to uint32, ok bool) {
 func (e *Engine) clearMembers(from, to uint32, budget int) (done bool) {
 	var gone [][]byte
 	done = true
+	read := 0
 	for k, value := range e.tx.Scan(memberKey(e.place, from, 0), memberKey(e.place, to, 0)) {
-		if budget == 0 || len(gone) == clearAtOnce {
+		if budget == 0 || len(gone) == clearAtOnce || read > Work*stepBytes && e.Level >= messages.LevelLongLists {
 			done = false
 			break
 		}
+		read += len(value)
 		c := readCell(value)
 		if c.kind == runs {
 			e.stops(e.step(numberIn(k, members), memberIn(k), c))

@@ -15,8 +15,9 @@ import (
 
 // Bounds. Reaching one fails the part.
 const (
-	MaxMembers = 100_000  // of one list
-	MaxList    = 16 << 20 // bytes of a list that is taken apart, or put together
+	MaxMembers = 100_000           // of one list
+	MaxList    = messages.MaxValue // bytes of a list that is taken apart, or put together
+	MaxCopy    = 16 << 20          // bytes of a text that one command copies: an element of a list, or what is told together with something else
 
 	window = 256     // members of a list under way at a time, unless it says otherwise
 	shared = 1 << 10 // bytes from which on a value that several members get is kept once
@@ -26,6 +27,9 @@ const (
 // by a timer.
 const Work = 256
 
+// stepBytes is how much of a large list counts as one step: a command reads or writes 4 MiB.
+const stepBytes = 16 << 10
+
 // Values are texts that are too large to travel in a command. A reference stands in
 // the place of one, and counts as a name for as long as it is kept here.
 type Values interface {
@@ -33,6 +37,12 @@ type Values interface {
 	Keep(text []byte, most int) []byte // a reference, if the text has more bytes than that
 	Name(refs []messages.Reference)
 	Unname(refs []messages.Reference)
+
+	Chunk(r messages.Reference, index uint32) []byte // of its text
+	// Fresh gives a reference that no other value has in any partition, for a list at a place.
+	Fresh(place uint64, part uint32, size uint64) messages.Reference
+	// Put adds the next chunk of a value. false: those before it have been dropped meanwhile.
+	Put(r messages.Reference, index uint32, text []byte) bool
 }
 
 // Out is what a command has to do for a workflow.
@@ -58,6 +68,9 @@ type Begin struct {
 
 	Pinned uint64 // index of the model's log as of which the workflow was sent; 0: that does not matter
 	Source []byte // id of the call whose result comes in; nil: there is none
+
+	First bool // nothing of the workflow has ended before it
+	Last  bool // the workflow ends as it does
 }
 
 // Step names a call of a workflow. Each is made once.
@@ -67,6 +80,7 @@ type Step struct{ Part, Member uint32 }
 type End struct {
 	Result  []byte            // JSON text or reference
 	Failure *messages.Failure // nil: it has finished
+	Legacy  *Legacy           // in place of both: the next round of its loop takes its place
 }
 
 // Engine is one workflow while a command is applied to it.
@@ -160,7 +174,7 @@ func (e *Engine) save() Out {
 
 // end ends the workflow. What is open of it goes.
 func (e *Engine) end(result []byte, failure *messages.Failure) {
-	e.out.End = &End{result, failure}
+	e.out.End = &End{Result: result, Failure: failure}
 	e.over()
 }
 

@@ -19,7 +19,7 @@ import (
 //	w/w/ place(8)               protobuf WorkflowState
 //	w/t/ place(8) page(4)       16 parts of its tree: protobuf Parts
 //	w/l/ place(8) n(4)          an open list: protobuf OpenList
-//	w/e/ place(8) n(4) page(4)  64 elements of the list that a map is over
+//	w/e/ place(8) n(4) page(4)  64 elements of the list that a map is over; of a large one, page 0 has the next few
 //	w/r/ place(8) n(4) i(4)     the i-th member of a list: what is under way of it, or what it gave
 //	w/i/ place(8) n(4)          what came into a part that has another in its place
 //	w/x/ place(8) n(4)          parts from n to this number(4) are over, and their members still to go

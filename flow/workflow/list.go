@@ -1,14 +1,12 @@
 package workflow
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/elasticcode/flow/flow/call"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/tree"
 	"github.com/elasticcode/flow/plant"
 )
 
@@ -30,6 +28,10 @@ func (e *Engine) openMap(s Step, p *messages.Part, input []byte) {
 	if len(p.Over) > 0 {
 		input = p.Over
 	}
+	if r, large := messages.ReadReference(input); large && r.Size > messages.MaxInline && e.Level >= messages.LevelLongLists {
+		e.openSplit(s, r)
+		return
+	}
 	elements, f := e.elements(input)
 	switch {
 	case f != nil:
@@ -43,12 +45,12 @@ func (e *Engine) openMap(s Step, p *messages.Part, input []byte) {
 }
 
 func (e *Engine) elements(list []byte) (elements []json.RawMessage, f *messages.Failure) {
-	if size := messages.ValueSize(list); size > MaxList {
-		return nil, tooLarge("the list that a map is over", size)
+	if size := messages.ValueSize(list); size > MaxCopy {
+		return nil, tooLarge("the list that a map is over", size, MaxCopy)
 	}
 	text := e.values.Text(list)
 	if len(text) == 0 || text[0] != '[' {
-		return nil, &messages.Failure{Type: "not_a_list", Message: "a map is over a list, and what came in is " + kind(text)}
+		return nil, noList(text)
 	}
 	if err := json.Unmarshal(text, &elements); err != nil {
 		return nil, &messages.Failure{Type: "not_a_list", Message: "what came in is not JSON: " + err.Error()} // no replica stops for what a worker wrote
@@ -59,21 +61,28 @@ func (e *Engine) elements(list []byte) (elements []json.RawMessage, f *messages.
 	return elements, nil
 }
 
-func tooLarge(what string, size uint64) *messages.Failure {
-	return &messages.Failure{Type: "too_large", Message: fmt.Sprintf("%s has %d bytes, and %d are the most (%d MiB)", what, size, MaxList, MaxList>>20)}
+func noList(text []byte) *messages.Failure {
+	return &messages.Failure{Type: "not_a_list", Message: "a map is over a list, and what came in is " + kind(text)}
+}
+
+func tooLarge(what string, size, most uint64) *messages.Failure {
+	return &messages.Failure{Type: "too_large", Message: fmt.Sprintf("%s has %d bytes, and %d are the most (%d MiB)", what, size, most, most>>20)}
 }
 
 func (e *Engine) open(n uint32, l *messages.OpenList) {
+	if e.Level >= messages.LevelLongLists {
+		l.Size = uint64(len("]"))
+	}
 	e.holdsList(Step{Part: n})
 	e.keepSource(Step{Part: n})
 	e.keep(listKey(e.place, n), encode(l))
 	e.fills = append(e.fills, n)
 }
 
-// fill begins the next member of a list, if it has room.
+// fill begins the next member of a list, if it has room, or goes on with a list that takes several commands.
 func (e *Engine) fill(n uint32) {
 	l := e.list(n)
-	if l == nil || l.Next == l.Members || l.UnderWay >= most(e.part(n)) {
+	if l == nil || !inPieces(l) && (l.Next == l.Members || l.UnderWay >= most(e.part(n))) {
 		return
 	}
 	if *e.budget <= 0 || e.paused() {
@@ -84,7 +93,27 @@ func (e *Engine) fill(n uint32) {
 		return
 	}
 	e.recallSource(Step{Part: n})
+	switch {
+	case l.Joining != nil:
+		e.joinMore(n, l)
+	case inPieces(l):
+		e.countMore(n, l)
+	default:
+		e.beginMember(n, l)
+	}
+}
+
+// inPieces says whether the elements of a list are being counted, or its members joined.
+func inPieces(l *messages.OpenList) bool {
+	return l.Joining != nil || l.Splitting != nil && !l.Splitting.Counted
+}
+
+func (e *Engine) beginMember(n uint32, l *messages.OpenList) {
 	i, child := l.Next, l.Part
+	var element []byte
+	if l.Splitting != nil {
+		element = e.nextElement(n, l)
+	}
 	l.Next++
 	l.UnderWay++
 	each := e.part(n).Kind == messages.PartKind_PART_MAP
@@ -98,10 +127,15 @@ func (e *Engine) fill(n uint32) {
 		return
 	}
 	e.fills = append(e.fills, n)
-	if each {
-		e.call(Step{child, i}, e.comes(n, i+1, e.element(n, i)))
-	} else {
+	switch {
+	case !each:
 		e.begins(child, l.Input)
+	case l.Splitting == nil:
+		e.call(Step{child, i}, e.comes(n, i+1, e.element(n, i)))
+	case json.Valid(element): // no replica stops for what a worker wrote
+		e.call(Step{child, i}, e.comes(n, i+1, element))
+	default:
+		e.fails(Step{child, i}, &messages.Failure{Type: "not_a_list", Message: "this element of what came in is not JSON"})
 	}
 }
 
@@ -126,6 +160,9 @@ func (e *Engine) member(n, i uint32, result []byte, f *messages.Failure) {
 		l.Failed++
 		c = cell{kind: failed, value: encode(f)}
 	}
+	if l.Size > 0 {
+		l.Size += e.entry(n, i, c).size()
+	}
 	e.setCell(n, i, c)
 	e.keep(listKey(e.place, n), encode(l))
 	if l.Ended < l.Members {
@@ -134,45 +171,17 @@ func (e *Engine) member(n, i uint32, result []byte, f *messages.Failure) {
 		}
 		return
 	}
-	result, f = e.join(n, l)
+	e.join(n, l)
+}
+
+// close ends a list.
+func (e *Engine) close(n uint32, result []byte, f *messages.Failure) {
 	e.clear(n, n+1)
 	if f != nil {
 		e.fails(Step{Part: n}, f)
 	} else {
 		e.ends(Step{Part: n}, result)
 	}
-}
-
-// join makes one list of what the members gave. No result is decoded: their texts stand
-// in it as they came.
-func (e *Engine) join(n uint32, l *messages.OpenList) ([]byte, *messages.Failure) {
-	mode := e.part(n).Errors
-	if l.Failed > 0 && mode == tree.Finish {
-		return nil, e.failures(n, l)
-	}
-	list, size := bytes.NewBufferString("["), uint64(0)
-	for _, c := range e.cells(n) {
-		if size += messages.ValueSize(c.value); size > MaxList {
-			return nil, tooLarge("the list of what the members gave", size)
-		}
-		if list.Len() > 1 {
-			list.WriteByte(',')
-		}
-		switch {
-		case c.kind == failed:
-			list.WriteString(`{"error":`)
-			list.Write(failureValue(c.failure(), nil))
-			list.WriteByte('}')
-		case mode == tree.Collect:
-			list.WriteString(`{"value":`)
-			list.Write(e.values.Text(c.value))
-			list.WriteByte('}')
-		default:
-			list.Write(e.values.Text(c.value))
-		}
-	}
-	list.WriteByte(']')
-	return e.values.Keep(list.Bytes(), messages.MaxInline), nil
 }
 
 const toldFailures = 10 // of the members of one list

@@ -34,7 +34,7 @@ func failureValue(f *messages.Failure, input []byte) []byte {
 // told is a failure as the part gets it that takes the place of the failed one. A value
 // that is too large for a list is not told.
 func (e *Engine) told(f *messages.Failure, input []byte) []byte {
-	if messages.ValueSize(input) > MaxList {
+	if messages.ValueSize(input) > MaxCopy {
 		input = orNull(nil)
 	}
 	return e.values.Keep(failureValue(f, e.values.Text(input)), messages.MaxInline)

@@ -49,8 +49,8 @@ func (e *Engine) waited(s Step, c cell) {
 	case tree.GivesAnswer:
 		e.ends(s, c.value)
 	case tree.GivesBoth:
-		if size := messages.ValueSize(input) + messages.ValueSize(c.value); size > MaxList {
-			e.fails(s, tooLarge("what came in and the answer", size))
+		if size := messages.ValueSize(input) + messages.ValueSize(c.value); size > MaxCopy {
+			e.fails(s, tooLarge("what came in and the answer", size, MaxCopy))
 			return
 		}
 		both := bytes.Join([][]byte{[]byte("["), e.values.Text(input), []byte(","), e.values.Text(c.value), []byte("]")}, nil)

@@ -237,11 +237,12 @@ func TestAListOfLargeResultsIsKeptApart(t *testing.T) {
 		t.Errorf("when it was forgotten, %d values were left", len(left))
 	}
 	w = newWorld(t, 1)
-	place = w.start(tree.Socket("a").Map(make([]int, 100)), nil)
+	place = w.start(tree.Socket("a").Map(make([]int, 3)), nil)
+	third := w.large.Keep([]byte(`"`+strings.Repeat("x", workflow.MaxList/3)+`"`), 0)
 	w.finish(func(string, []json.RawMessage, map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
-		return large, nil
+		return third, nil
 	})
 	if f := w.ended[place].Failure; f == nil || f.Type != "too_large" {
-		t.Errorf("a list of 20 MB fails with %v", f)
+		t.Errorf("a list of over 64 MiB fails with %v", f)
 	}
 }

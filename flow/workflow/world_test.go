@@ -3,6 +3,7 @@ package workflow_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -326,6 +327,24 @@ func (t texts) Keep(value []byte, most int) []byte {
 		t[string(r.Hash[:])] = &text{text: value}
 	}
 	return r.Value()
+}
+
+func (t texts) Chunk(r messages.Reference, index uint32) []byte {
+	from, to := r.Chunk(index)
+	return t[string(r.Hash[:])].text[from:to]
+}
+
+func (t texts) Fresh(place uint64, part uint32, size uint64) messages.Reference {
+	r := messages.ReferenceTo(fmt.Appendln(nil, place, part))
+	r.Size = size
+	t[string(r.Hash[:])] = new(text)
+	return r
+}
+
+func (t texts) Put(r messages.Reference, _ uint32, chunk []byte) bool {
+	v := t[string(r.Hash[:])]
+	v.text = append(v.text, chunk...)
+	return true
 }
 
 func (t texts) Name(refs []messages.Reference)   { t.count(refs, 1) }

@@ -35,6 +35,8 @@ func Advance(ctx *apply.Context) {
 			endAnswered(ctx, event.Place, ended)
 		case event.Answer != nil:
 			answer(ctx, event.Place, event.Answer)
+		case ended.GetNext() != nil:
+			nextRound(ctx, event.Place, ended, &budget)
 		case !event.Cancels.IsZero():
 			if place, ok := call.Find(ctx.Tx, event.Cancels); ok {
 				calls.Stop(ctx, place, "the call that it answers was cancelled")
@@ -46,14 +48,19 @@ func Advance(ctx *apply.Context) {
 					return e.Ended(workflow.Step{Part: ended.Step.GetPart(), Member: ended.Step.GetMember()}, ended.Result, ended.Error)
 				}
 			}
-			e := workflow.Open(ctx.Tx, values.OfWorkflows{Ctx: ctx}, event.Place, ctx.Now, &budget)
-			e.Level = ctx.Partition.Level
+			e := open(ctx, event.Place, &budget)
 			if e.Level >= messages.LevelStepOrigins {
 				e.Source = ended.GetCall()
 			}
 			carryOut(ctx, event.Place, do(e))
 		}
 	}
+}
+
+func open(ctx *apply.Context, place uint64, budget *int) *workflow.Engine {
+	e := workflow.Open(ctx.Tx, values.OfWorkflows{Ctx: ctx}, place, ctx.Now, budget)
+	e.Level = ctx.Partition.Level
+	return e
 }
 
 // carryOut does what a workflow asks for.
@@ -103,6 +110,10 @@ func load(ctx *apply.Context, place uint64) *call.Record {
 // for which nobody waits.
 func end(ctx *apply.Context, rec *call.Record, e *workflow.End) {
 	k := socketOf(ctx)
+	if e.Legacy != nil {
+		pass(ctx, k, rec)
+		return
+	}
 	if e.Failure == nil {
 		rec.Note(ctx.Now, call.Postrun, "")
 		calls.Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: e.Result})

@@ -11,33 +11,68 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// answer starts the workflow that the function of a call has answered with. The call ends as
-// it does.
-func answer(ctx *apply.Context, place uint64, m *messages.StartWorkflow) {
+// answer starts the workflow that the function of a call has answered with: as the next round of the
+// loop that the call is the last step of, or else below the call, which ends as it does.
+func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 	rec := load(ctx, place)
-	m, refusal := unpacked(ctx, m)
+	m, refusal := unpacked(ctx, given)
 	if refusal != nil {
-		endAnswered(ctx, place, &messages.EndedStep{State: messages.CallState_FAILED, Error: &messages.Failure{Type: "bad_result", Message: refusal.Reason}})
+		refuse(ctx, rec, &messages.Failure{Type: "bad_result", Message: refusal.Reason})
 		return
 	}
-	if f := unanswerable(ctx, rec, m); f != nil {
-		endAnswered(ctx, place, &messages.EndedStep{State: messages.CallState_FAILED, Error: f})
-		return
+	round := asRound(ctx, rec, given, m)
+	f := unanswerable(ctx, rec, m, round != nil)
+	var trail []byte
+	if f == nil && ctx.Partition.Level >= messages.LevelLoops {
+		trail = trailBehind(ctx, rec)
+		f = cycle(ctx, m, trail)
 	}
-	c := m.GetCall()
-	child := accept(ctx, messages.CallIDFrom(rec.Workflow), &messages.Enqueue{Arguments: c.GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
-		Tracking: rec.Tracking, Parent: rec.Id, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace)}, m.Name)
-	child.Step = &messages.Step{Workflow: place, Answers: true, Path: rec.GetStep().GetPath()}
-	child.Hops = rec.Hops + 1
-	ctx.Recent.Calls.Put(ctx.Tx, child)
-	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, child.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
-	start(ctx, child, inputOf(c))
+	switch {
+	case f != nil:
+		refuse(ctx, rec, f)
+	case round != nil:
+		round.Step.Trail = trail
+		pass(ctx, ctx.MustSocket(rec.Socket), rec)
+		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
+	default:
+		child := acceptAnswer(ctx, rec, m, nil, &messages.Step{Loop: loopOf(ctx, rec), Trail: trail})
+		start(ctx, child, inputOf(m.GetCall()))
+	}
 }
 
-// unanswerable says why a call fails whose function has answered with a workflow.
-func unanswerable(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow) *messages.Failure {
-	if rec.Hops >= messages.MaxHops {
-		return &messages.Failure{Type: "too_deep", Message: fmt.Sprintf("it answered with a workflow, and %d functions and plugs before it have led here, which is the most: it seems to go round without end", messages.MaxHops)}
+// acceptAnswer makes the workflow that a call waits for. source is the step of an earlier round
+// that answered with it; nil: the call did so itself.
+func acceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, source []byte, step *messages.Step) *call.Record {
+	child := accept(ctx, messages.CallIDFrom(rec.Workflow), &messages.Enqueue{Arguments: m.GetCall().GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
+		Tracking: rec.Tracking, Parent: rec.Id, Taskparent: source, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace)}, m.Name)
+	step.Workflow, step.Answers, step.Path = rec.Seq, true, rec.GetStep().GetPath()
+	child.Step, child.Hops = step, rec.Hops+1
+	ctx.Recent.Calls.Put(ctx.Tx, child)
+	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, child.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
+	return child
+}
+
+// refuse fails a call whose answer is not taken.
+func refuse(ctx *apply.Context, rec *call.Record, f *messages.Failure) {
+	if ctx.Partition.Level >= messages.LevelLoops && rec.Answered() {
+		rec.Workflow = nil // there never will be one to show, or to run again
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	}
+	endAnswered(ctx, rec.Seq, &messages.EndedStep{State: messages.CallState_FAILED, Error: f})
+}
+
+// unanswerable says why a call fails whose function has answered with a workflow. loops: that is
+// to be the next round of a loop.
+func unanswerable(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, loops bool) *messages.Failure {
+	switch {
+	case loops && rec.Step.Loop.Round >= messages.MaxRounds:
+		return &messages.Failure{Type: "too_many_rounds", Message: fmt.Sprintf("it answered with another round, and its loop has had %d, which is the most: it seems to go round without end. What is meant to run for ever is a schedule", messages.MaxRounds)}
+	case !loops && rec.Hops >= messages.MaxHops:
+		message := fmt.Sprintf("it answered with a workflow, and %d functions and plugs before it have led here, which is the most: it seems to go round without end", messages.MaxHops)
+		if ctx.Partition.Level >= messages.LevelLoops {
+			message += fmt.Sprintf(". A loop may have %d rounds if its step is the last of the workflow, with no list, or_else or on_error around it", messages.MaxRounds)
+		}
+		return &messages.Failure{Type: "too_deep", Message: message}
 	}
 	if reason := workflow.Misshapen(m.Parts, m.OnError); reason != "" {
 		return &messages.Failure{Type: "bad_result", Message: "the workflow that it answered with is none: " + reason}

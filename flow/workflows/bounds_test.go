@@ -1,10 +1,12 @@
 package workflows_test
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
 	. "github.com/elasticcode/flow/flow/flowtest"
+	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/outbox"
 )
@@ -57,5 +59,25 @@ func TestFailuresOfListsOfListsAreCut(t *testing.T) {
 	}
 	if got := w.Ended("run"); got.State != messages.CallState_FAILED || len(got.Error.Message) > messages.MaxTraceback {
 		t.Errorf("it is %s, and says so in %d bytes", got.State, len(got.Error.Message))
+	}
+}
+
+// TestAHalfJoinedListOutlastsAPause, in which what was written of it is dropped.
+func TestAHalfJoinedListOutlastsAPause(t *testing.T) {
+	w := WorldAt(t, messages.FeatureLevel)
+	text := `"` + strings.Repeat("0123456789", 300_000) + `"`
+	result := w.Put([]byte(text))
+	for _, s := range Starts(w.Do(WorkflowOf(t, "run", `{"map":"emit_one"}`, "[1,2,3]"))) {
+		w.Answer(s, messages.Outcome_OK, func(c *messages.Complete) { c.Result = result })
+	}
+	w.Is("run", IsQueued)
+	w.Do(&messages.Steer{Workflow: ID("run").Bytes(), Pause: true})
+	w.Later(hour)
+	w.Ticks()
+	w.Do(&messages.Steer{Workflow: ID("run").Bytes()})
+	w.Ticks()
+	r, _ := messages.ReadReference(w.Is("run", IsFinished).Result)
+	if got := bytes.Join(values.Chunks(w.State, r.Hash[:], 0, r.Chunks()), nil); string(got) != "["+text+","+text+","+text+"]" {
+		t.Errorf("it gives another list, of %d bytes", len(got))
 	}
 }

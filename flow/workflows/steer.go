@@ -71,7 +71,7 @@ func Answer(ctx *apply.Context, place call.Place, m *messages.Answer) (*messages
 // sent is a workflow that somebody has sent, or a function has answered with: no member of a
 // map.
 func sent(ctx *apply.Context, place call.Place, op string) (*call.Record, *messages.Error) {
-	rec := call.At(ctx.Tx, place)
+	rec := call.At(ctx.Tx, Current(ctx.Tx, place))
 	id := rec.ID().String()
 	switch {
 	case rec.Socket != messages.WorkflowSocket:

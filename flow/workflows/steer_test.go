@@ -156,7 +156,10 @@ func TestOnlyTheFailedMembersRunAgain(t *testing.T) {
 
 // workflowAnswer is what a function gives that answers with a workflow.
 func workflowAnswer(t testing.TB, tree string) func(*messages.Complete) {
-	m := WorkflowOf(t, "answer", tree, "")
+	return answerWith(t, WorkflowOf(t, "answer", tree, ""))
+}
+
+func answerWith(t testing.TB, m *messages.StartWorkflow) func(*messages.Complete) {
 	text, err := proto.Marshal(m)
 	if err != nil {
 		t.Fatal(err)

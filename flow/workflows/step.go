@@ -26,6 +26,12 @@ func begin(ctx *apply.Context, home *call.Record, b workflow.Begin) {
 		c.Priority = b.Part.Priority
 	}
 	which := &messages.Step{Workflow: home.Seq, Part: b.Step.Part, Member: b.Step.Member, Path: b.Path, Policy: b.Part.Policy, Hops: home.Hops, Pinned: b.Pinned}
+	if b.First {
+		which.Trail = home.Step.GetTrail()
+	}
+	if b.Last {
+		which.Loop = home.Step.GetLoop()
+	}
 	if b.Part.Kind != messages.PartKind_PART_STEP {
 		beginPart(ctx, home, c, which, b)
 		return
@@ -151,7 +157,7 @@ func deliver(ctx *apply.Context, m *messages.BeginStep) {
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
 	if place, ok := call.Find(ctx.Tx, taken); ok {
-		if old := call.At(ctx.Tx, place); old.State == messages.CallState_FINISHED {
+		if old := call.At(ctx.Tx, place); old.State == messages.CallState_FINISHED && !old.Passed() {
 			rec.State = messages.CallState_QUEUED
 			ctx.Enter(k, rec.State, rec.Size)
 			take(ctx, k, rec, old)

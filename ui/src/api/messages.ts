@@ -132,6 +132,7 @@ export interface CallInfo {
   awaits?: Awaited[];
   progress?: Progress;
   isWorkflow?: boolean;
+  round?: number;
   traceId?: string;
 }
 

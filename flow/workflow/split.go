@@ -1,0 +1,123 @@
+package workflow
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// A large list that a map is over is not copied. Its elements are counted first, by several commands,
+// so that a list which cannot go well fails before any member has run. Then each is cut out of the
+// value when its member begins.
+
+// openSplit begins a map over a large value.
+func (e *Engine) openSplit(s Step, r messages.Reference) {
+	if text := e.values.Chunk(r, 0); text[0] != '[' {
+		e.fails(s, noList(text))
+		return
+	}
+	e.values.Name([]messages.Reference{r})
+	e.open(s.Part, &messages.OpenList{Part: s.Part + 1, Input: r.Value(), Splitting: &messages.Splitting{Offset: 1, Element: 1}})
+}
+
+// countMore counts the elements of as many chunks as the command may read.
+func (e *Engine) countMore(n uint32, l *messages.OpenList) {
+	for *e.budget > 0 && !l.Splitting.Counted {
+		*e.budget -= messages.ChunkBytes / stepBytes
+		if f := e.countChunk(l); f != nil {
+			e.close(n, nil, f)
+			return
+		}
+	}
+	e.keep(listKey(e.place, n), encode(l))
+	e.fills = append(e.fills, n)
+}
+
+func (e *Engine) countChunk(l *messages.OpenList) *messages.Failure {
+	at := l.Splitting
+	if at.Offset == messages.ValueSize(l.Input) {
+		return &messages.Failure{Type: "not_a_list", Message: "what came in is not JSON: its list has no end"}
+	}
+	for text := e.textFrom(l.Input, at.Offset); ; {
+		end := endOfElement(at, text)
+		if end < 0 {
+			at.Offset += uint64(len(text))
+			return nil
+		}
+		at.Offset += uint64(end) + 1
+		if size := at.Offset - 1 - at.Element; size > MaxCopy {
+			return tooLarge(fmt.Sprintf("element %d of the list that a map is over", l.Members), size, MaxCopy)
+		}
+		if l.Members++; l.Members > MaxMembers {
+			return &messages.Failure{Type: "too_large", Message: fmt.Sprintf("the list that a map is over has more than %d elements, which are the most", MaxMembers)}
+		}
+		if text[end] != ',' {
+			l.Splitting = &messages.Splitting{Counted: true, Offset: 1}
+			return nil
+		}
+		at.Element, text = at.Offset, text[end+1:]
+	}
+}
+
+// endOfElement gives the index of the comma or bracket behind the element that is being read; -1: it
+// goes on behind the text, and at says within what.
+func endOfElement(at *messages.Splitting, text []byte) int {
+	for i, c := range text {
+		switch {
+		case at.Escaped:
+			at.Escaped = false
+		case at.Quoted:
+			at.Quoted, at.Escaped = c != '"', c == '\\'
+		case c == '"':
+			at.Quoted = true
+		case c == '[' || c == '{':
+			at.Depth++
+		case at.Depth == 0 && (c == ',' || c == ']'):
+			return i
+		case at.Depth > 0 && (c == ']' || c == '}'):
+			at.Depth--
+		}
+	}
+	return -1
+}
+
+// nextElement gives the element of the member that begins next.
+func (e *Engine) nextElement(n uint32, l *messages.OpenList) (element []byte) {
+	at := l.Splitting
+	if l.Next < at.AheadTo {
+		element = e.element(n, l.Next-at.AheadFrom)
+	} else {
+		element = e.cutElement(n, l)
+	}
+	*e.budget -= len(element) / stepBytes
+	return bytes.TrimSpace(element)
+}
+
+// cutElement reads the next element out of the value. Short ones that follow in the same chunk go into
+// a page: a chunk takes longer to unpack than a member to begin.
+func (e *Engine) cutElement(n uint32, l *messages.OpenList) (element []byte) {
+	at, within := l.Splitting, new(messages.Splitting)
+	text := e.textFrom(l.Input, at.Offset)
+	end := endOfElement(within, text)
+	for ; end < 0; end = endOfElement(within, text) {
+		element = append(element, text...)
+		text = e.textFrom(l.Input, at.Offset+uint64(len(element)))
+	}
+	element = append(element, text[:end]...)
+	at.Offset += uint64(len(element)) + 1
+
+	var ahead [][]byte
+	text = text[end+1 : min(len(text), end+1+stepBytes)]
+	for len(ahead) < pageElements {
+		if end = endOfElement(within, text); end < 0 {
+			break
+		}
+		ahead, text, at.Offset = append(ahead, text[:end]), text[end+1:], at.Offset+uint64(end)+1
+	}
+	if len(ahead) > 0 {
+		e.keep(key(elements, e.place, n, 0), encode(&messages.Arguments{Positional: ahead}))
+		at.AheadFrom, at.AheadTo = l.Next+1, l.Next+1+uint32(len(ahead))
+	}
+	return element
+}
