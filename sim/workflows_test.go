@@ -28,32 +28,41 @@ const (
 
 // walkFlow has steps in both partitions: the last digit of a socket says in which.
 var walkFlow = &twin.Flow{
-	Functions: []twin.Function{{Name: "step", Takes: []string{"value", "mark"}}, {Name: "one", Takes: []string{"value"}}, {Name: "doubt", Takes: []string{"value", "mark"}}},
+	Functions: []twin.Function{{Name: "step", Takes: []string{"value", "mark"}}, {Name: "one", Takes: []string{"value"}}, {Name: "doubt", Takes: []string{"value", "mark"}},
+		{Name: "again", Takes: []string{"value", "mark"}}},
 	Sockets: []twin.Socket{{Name: "step0", Function: "step"}, {Name: "step1", Function: "step"}, {Name: "one0", Function: "one"}, {Name: "one1", Function: "one"},
-		{Name: "doubt0", Function: "doubt"}, {Name: "doubt1", Function: "doubt"}},
+		{Name: "doubt0", Function: "doubt"}, {Name: "doubt1", Function: "doubt"}, {Name: "again0", Function: "again"}, {Name: "again1", Function: "again"}},
 }
+
+// plainFlow is walkFlow without the functions that answer with workflows.
+var plainFlow = &twin.Flow{Functions: walkFlow.Functions, Sockets: walkFlow.Sockets[:6]}
 
 // TestWorkflowsGiveWhatTheirStepsGive runs random trees in two partitions, as state machines alone. Sessions end,
 // workers die, steps are cancelled, ends come late, and messages come twice; workflows are paused, answered and run again.
+// Some functions answer with workflows, and go round in loops.
 func TestWorkflowsGiveWhatTheirStepsGive(t *testing.T) {
 	n := walkedWorkflows
 	if testing.Short() {
 		n /= 40
 	}
-	ends := map[messages.CallState]int{}
+	ends, rounds := map[messages.CallState]int{}, 0
 	for seed := range uint64(n / workflowsAtOnce) {
 		w := newWorkflowWalk(t, seed)
 		w.run()
 		for _, v := range w.judge(ends) {
 			t.Fatalf("seed %d: %s", seed, v)
 		}
+		rounds += w.laterRounds()
 		again := w.rerun()
 		w.run()
 		for _, v := range audit.Workflows(again, w.recordsWithTaken()) {
 			t.Fatalf("seed %d, run again: %s", seed, v)
 		}
 	}
-	t.Logf("%d workflows ended: %v", n, ends)
+	t.Logf("%d workflows ended: %v; %d rounds took the place of another", n, ends, rounds)
+	if rounds < n/4 {
+		t.Errorf("of %d workflows only %d rounds took the place of another", n, rounds)
+	}
 	for _, state := range []messages.CallState{messages.CallState_FINISHED, messages.CallState_FAILED, messages.CallState_CANCELLED} {
 		if ends[state] < n/50 {
 			t.Errorf("of %d workflows only %d are %s", n, ends[state], state)
@@ -153,13 +162,20 @@ func (w *workflowWalk) start() {
 	if w.rng.IntN(8) == 0 {
 		document = `{"parallel":[` + document + `,{"pipeline":[{"event":"go"},"one0"]}]}`
 	}
+	home, key := w.sides[w.rng.IntN(2)], fmt.Sprint("w", len(w.sent))
+	id, m := messages.NewCallID(key, home.group, 0), w.startOf(document, strconv.Quote(key))
+	m.Call.Id = id.Bytes()
+	w.do(home, m)
+	w.sent, w.trees[id] = append(w.sent, id), m
+	w.told = append(w.told, Entry{Line: "planned " + key + " " + document}, Entry{Line: fmt.Sprintf("accepted %s %s", key, id)})
+}
+
+func (w *workflowWalk) startOf(document, input string) *messages.StartWorkflow {
 	root, err := tree.Read([]byte(document))
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	home, key := w.sides[w.rng.IntN(2)], fmt.Sprint("w", len(w.sent))
-	id, input := messages.NewCallID(key, home.group, 0), strconv.Quote(key)
-	m := &messages.StartWorkflow{Name: "w", Pinned: w.model, Call: &messages.Enqueue{Id: id.Bytes(), Socket: messages.WorkflowSocket, Content: []byte(input),
+	m := &messages.StartWorkflow{Name: "w", Pinned: w.model, Call: &messages.Enqueue{Socket: messages.WorkflowSocket, Content: []byte(input),
 		Arguments: &messages.Arguments{Positional: [][]byte{[]byte(document), []byte(input)}}}}
 	m.Parts, m.OnError = root.Numbered()
 	for _, p := range m.Parts {
@@ -167,16 +183,52 @@ func (w *workflowWalk) start() {
 			p.Socket, p.Partition = p.Name, uint32(w.sides[sideOf(p.Name)].group)
 		}
 	}
-	w.do(home, m)
-	w.sent, w.trees[id] = append(w.sent, id), m
-	w.told = append(w.told, Entry{Line: "planned " + key + " " + document}, Entry{Line: fmt.Sprintf("accepted %s %s", key, id)})
+	return m
+}
+
+// again is what a function answers with whose arguments have a hash: a tree that calls it once more, mostly in the last place.
+func (w *workflowWalk) again(s *messages.Start, hash uint32) []byte {
+	r := rand.New(rand.NewPCG(uint64(hash), 3))
+	first, step := `"one0"`, fmt.Sprintf(`{"run":"again%d","args":["%d"]}`, r.IntN(2), r.Uint32())
+	if r.IntN(4) == 0 {
+		first = twin.Random.Document(plainFlow, r)
+	}
+	forms := []string{`{"pipeline":[%s,%s]}`, `{"pipeline":[%s,{"sleep":0.1},%s],"timeout":"1d"}`, `{"pipeline":[%s,%s,"one1"]}`, `{"parallel":[%s,%s]}`}
+	m := w.startOf(fmt.Sprintf(forms[r.IntN(10)%len(forms)], first, step), fmt.Sprint(hash))
+	if sent := w.trees[messages.CallIDFrom(s.Tracking)]; sent != nil {
+		m.Pinned = sent.Pinned // so that the whole run has one commit
+	}
+	text, err := proto.Marshal(m)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return text
+}
+
+// roundOf is the round of a loop that a call is the last step of.
+func (w *workflowWalk) roundOf(s *messages.Start) (messages.CallID, bool) {
+	id := messages.CallIDFrom(s.Call)
+	c, _ := flow.GetEnded(w.home(id).state, id)
+	return messages.CallIDFrom(c.Flowparent), c.Step.GetLoop() != nil
+}
+
+func (w *workflowWalk) laterRounds() (n int) {
+	for _, c := range append(recordsOf(w.sides[0].state), recordsOf(w.sides[1].state)...) {
+		if c.Step.GetAnswers() && c.Step.Loop.Round > 1 {
+			n++
+		}
+	}
+	return n
 }
 
 func (w *workflowWalk) home(id messages.CallID) *walkedPartition { return w.sides[id.Partition()-1] }
 
 // steer pauses a workflow that has not been paused before, or else lets some go on.
 func (w *workflowWalk) steer() {
-	id := w.sent[w.rng.IntN(len(w.sent))]
+	id, loops := w.roundOf(w.running[w.rng.IntN(len(w.running))])
+	if !loops {
+		id = w.sent[w.rng.IntN(len(w.sent))]
+	}
 	c, _ := flow.GetCall(w.home(id).state, id, false, w.now)
 	if slices.ContainsFunc(c.Events, func(e *messages.Event) bool { return e.Name == "paused" }) {
 		w.release()
@@ -238,9 +290,9 @@ func (w *workflowWalk) recordsWithTaken() []*messages.Call {
 			}
 		}
 	}
-	made := map[string]bool{}
+	made, inAnswers := map[string]bool{}, audit.InAnswers(all)
 	for _, c := range all {
-		if c.Socket != messages.WorkflowSocket {
+		if c.Socket != messages.WorkflowSocket && inAnswers[messages.CallIDFrom(c.Id)].IsZero() {
 			made[string(c.Tracking)+c.Step.Path] = true
 		}
 	}
@@ -272,8 +324,11 @@ func (w *workflowWalk) run() {
 				w.serve(p)
 			}
 		case n < 25 && len(w.sent) > 0 && len(w.running) > 0:
-			id := w.running[w.rng.IntN(len(w.running))].Call
-			if n == 24 {
+			s := w.running[w.rng.IntN(len(w.running))]
+			id := s.Call
+			if round, loops := w.roundOf(s); n == 24 && loops {
+				id = round.Bytes()
+			} else if n == 24 {
 				id = w.sent[w.rng.IntN(len(w.sent))].Bytes()
 			}
 			w.do(w.sides[messages.CallIDFrom(id).Partition()-1], &messages.Cancel{Call: id})
@@ -303,6 +358,8 @@ func (w *workflowWalk) answer() {
 		c.Outcome = messages.Outcome_CRASH
 	case s.SocketName[0] == 'd' && n < 60:
 		c.Outcome, c.Failure = messages.Outcome_EXCEPTION, &messages.Failure{Type: "Error", Message: "doubt"}
+	case s.SocketName[0] == 'a' && h.Sum32()%4 > 0:
+		c.Workflow = w.again(s, h.Sum32())
 	default:
 		c.Result = strconv.AppendQuote(nil, fmt.Sprint(h.Sum32()))
 	}

@@ -128,6 +128,9 @@ func (c *check) fired(m *messages.Call) {
 	if source == nil || m.State < messages.CallState_FINISHED {
 		return
 	}
+	if slices.Contains(m.Step.GetLoop().GetSockets(), m.Socket) {
+		return // those of the call that waits for its loop do
+	}
 	from := messages.CallIDFrom(m.Id)
 	for _, p := range source.Plugs {
 		if !Fires(p.Type, strings.ToLower(m.State.String())) {

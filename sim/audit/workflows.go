@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -24,30 +25,36 @@ type Workflow struct {
 // are those of all partitions, workflows among them. A tree is done once more as plain recursion,
 // in which each step gives what the call gave that had its socket and its arguments: so a step
 // that did not run, ran on something else, or counted twice gives another value.
+// The workflows that functions answered with are held against their own trees likewise.
 func Workflows(sent []Workflow, calls []*messages.Call) (wrong []string) {
-	cut := map[messages.CallID]bool{} // runs of which somebody cancelled a member of a map: nobody can say what it would have given
-	byID, steps := map[messages.CallID]*messages.Call{}, map[messages.CallID]map[string][]*messages.Call{}
+	cut := map[messages.CallID]bool{} // trees of which somebody cancelled a member of a map: nobody can say what it would have given
+	byID, steps := index(calls), map[messages.CallID]map[string][]*messages.Call{}
 	own := map[messages.CallID][]*messages.Call{} // steps, by their workflow
+	within, sent := InAnswers(calls), slices.Clone(sent)
 	for _, c := range calls {
 		id := messages.CallIDFrom(c.Id)
-		byID[id] = c
+		of := cmp.Or(within[id], messages.CallIDFrom(c.Tracking))
 		if home := messages.CallIDFrom(c.Flowparent); c.Step != nil {
 			own[home] = append(own[home], c)
 		}
 		switch {
 		case c.Socket == messages.WorkflowSocket && c.State < messages.CallState_FINISHED:
 			wrong = append(wrong, fmt.Sprintf("workflow %s is stranded: it is %s", id, c.State))
+		case c.Step.GetAnswers():
+			if w, ok := answerOf(c); ok {
+				sent = append(sent, w)
+			}
 		case c.Socket == messages.WorkflowSocket && c.Step != nil && c.State == messages.CallState_CANCELLED:
-			cut[messages.CallIDFrom(c.Tracking)] = true
+			cut[of] = true
 		case c.Socket != messages.WorkflowSocket && c.Step != nil:
-			run := messages.CallIDFrom(c.Tracking)
-			if steps[run] == nil {
-				steps[run] = map[string][]*messages.Call{}
+			if steps[of] == nil {
+				steps[of] = map[string][]*messages.Call{}
 			}
 			asked := question(c.Name, positional(c.Arguments), named(c.Arguments))
-			steps[run][asked] = append(steps[run][asked], c)
+			steps[of][asked] = append(steps[of][asked], c)
 		}
 	}
+	wrong = append(wrong, loops(calls, byID)...)
 	for _, w := range sent {
 		c := byID[w.ID]
 		if c == nil {
@@ -68,7 +75,7 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 		return ""
 	}
 	unsure, missing := byReference(c, steps), ""
-	result, failed := treetest.Run(w.Tree, w.Input, func(socket string, args []json.RawMessage, named map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
+	step := func(socket string, args []json.RawMessage, named map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
 		if event, ok := strings.CutPrefix(socket, treetest.Event); ok && answered(c, event) {
 			return json.RawMessage("null"), nil
 		}
@@ -79,15 +86,22 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 			return nil, &treetest.Failure{Type: "missing"}
 		}
 		for _, other := range same {
-			unsure = unsure || other.State != same[0].State // nobody can say which of them it was
+			unsure = unsure || other.State != same[0].State || len(other.Workflow) > 0 && !bytes.Equal(other.Result, same[0].Result) // nobody can say which of them it was
 		}
 		if same[0].State != messages.CallState_FINISHED {
 			return nil, &treetest.Failure{Type: same[0].Error.GetType(), Message: same[0].Error.GetMessage()}
 		}
+		if same[0].Step.GetLoop().GetPassed() {
+			return nextRound, nil
+		}
 		return same[0].Result, nil
-	})
-	switch {
+	}
+	result, failed := treetest.Run(w.Tree, w.Input, step)
+	switch passed := c.Step.GetLoop().GetPassed(); {
 	case unsure:
+	case passed && w.endsAsNextRound(step):
+	case passed:
+		return "it has passed its place on to the next round, and had more to do"
 	case (failed == nil) == (c.State == messages.CallState_FINISHED) && (failed != nil || bare(result) == bare(c.Result)):
 	case missing != "":
 		return "its result needs the step " + missing + ", which never ran"

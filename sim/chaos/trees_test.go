@@ -23,9 +23,11 @@ import (
 	"github.com/elasticcode/flow/sim/twin"
 )
 
-// treesCode gives a value that follows from the arguments; doubt fails half of its attempts.
+// treesCode gives a value that follows from the arguments; doubt fails half of its attempts; again goes
+// round in a loop, from partition to partition.
 const treesCode = `
 import hashlib, os
+from elasticcode import Socket, pipeline, sleep
 
 def step(value=None, mark=None):
     return hashlib.blake2b(repr((value, mark)).encode(), digest_size=4).hexdigest()
@@ -34,13 +36,22 @@ def doubt(value=None, mark=None):
     if sum((os.environ["FLOW_CALL"] + os.environ["FLOW_ATTEMPT"]).encode()) % 2:
         raise ValueError("doubt")
     return step(value, mark)
+
+def again(value=None, mark=None):
+    n = int(mark)
+    if n % 3 == 0:
+        return step(value, mark)
+    first = Socket("near.doubt" if n % 7 == 0 else "far.step").step_without_input(step(value, mark), mark)
+    return pipeline([first, sleep(0.01), Socket("near.again" if n % 2 else "far.again").step(str(n // 3))])
 `
 
 // treesFlow has steps in both partitions.
 var treesFlow = &twin.Flow{
-	Functions: []twin.Function{{Name: "step", Takes: []string{"value", "mark"}}, {Name: "doubt", Takes: []string{"value", "mark"}}},
+	Functions: []twin.Function{{Name: "step", Takes: []string{"value", "mark"}}, {Name: "doubt", Takes: []string{"value", "mark"}},
+		{Name: "again", Takes: []string{"value", "mark"}}},
 	Sockets: []twin.Socket{{Name: "near.step", Function: "step"}, {Name: "near.doubt", Function: "doubt"},
-		{Name: "far.step", Function: "step"}, {Name: "far.doubt", Function: "doubt"}},
+		{Name: "far.step", Function: "step"}, {Name: "far.doubt", Function: "doubt"},
+		{Name: "near.again", Function: "again"}, {Name: "far.again", Function: "again"}},
 }
 
 // TestRandomTrees sends random workflows to three nodes while nodes and workers are killed, and steps
@@ -98,14 +109,17 @@ func TestRandomTrees(t *testing.T) {
 		}
 	}
 	records := atRest(t, s.w)
-	ends := map[string]int{}
+	ends, rounds := map[string]int{}, 0
 	for _, c := range records.Calls {
 		if c.Socket == messages.WorkflowSocket && c.Step == nil {
 			ends[c.State.String()]++
 		}
+		if c.Step.GetAnswers() && c.Step.Loop.Round > 1 {
+			rounds++
+		}
 	}
 	wrong := audit.Workflows(sent, records.Calls)
-	t.Logf("%d workflows sent, which ended as %v, with %d calls in all; %d nodes and %d workers killed, in %s", len(sent), ends, len(records.Calls), nodes, workers, took.Round(time.Second))
+	t.Logf("%d workflows sent, which ended as %v, with %d later rounds of loops and %d calls in all; %d nodes and %d workers killed, in %s", len(sent), ends, rounds, len(records.Calls), nodes, workers, took.Round(time.Second))
 	if len(sent) != n || len(wrong) > 0 {
 		t.Errorf("%d things are wrong, the first:\n%s", len(wrong), strings.Join(wrong[:min(20, len(wrong))], "\n"))
 	}

@@ -1,0 +1,106 @@
+package audit
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+	"github.com/elasticcode/flow/messages/tree/treetest"
+)
+
+// nextRound stands for the result of a step that has answered with the next round of its loop.
+var nextRound = json.RawMessage(`"the next round"`)
+
+// endsAsNextRound says whether a tree hands on what the next round gives as it is, be it a result or a failure.
+func (w Workflow) endsAsNextRound(step treetest.Function) bool {
+	result, _ := treetest.Run(w.Tree, w.Input, step)
+	_, failed := treetest.Run(w.Tree, w.Input, func(socket string, args []json.RawMessage, named map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
+		result, failed := step(socket, args, named)
+		if bytes.Equal(result, nextRound) {
+			return nil, &treetest.Failure{Type: string(nextRound)}
+		}
+		return result, failed
+	})
+	return bytes.Equal(result, nextRound) && failed != nil && failed.Type == string(nextRound)
+}
+
+func index(calls []*messages.Call) map[messages.CallID]*messages.Call {
+	byID := make(map[messages.CallID]*messages.Call, len(calls))
+	for _, c := range calls {
+		byID[messages.CallIDFrom(c.Id)] = c
+	}
+	return byID
+}
+
+// InAnswers gives, for each step of a workflow that a function answered with, that workflow.
+func InAnswers(calls []*messages.Call) map[messages.CallID]messages.CallID {
+	byID, within := index(calls), map[messages.CallID]messages.CallID{}
+	for _, c := range calls {
+		around := c
+		for around.GetStep() != nil && !around.Step.Answers {
+			around = byID[messages.CallIDFrom(around.Flowparent)]
+		}
+		if around.GetStep() != nil {
+			within[messages.CallIDFrom(c.Id)] = messages.CallIDFrom(around.Id)
+		}
+	}
+	return within
+}
+
+// answerOf reads the tree that a function answered with. One that is kept apart cannot be read.
+func answerOf(c *messages.Call) (w Workflow, ok bool) {
+	given := positional(c.Arguments)
+	root, err := tree.Read(given[0])
+	if w = (Workflow{ID: messages.CallIDFrom(c.Id), Tree: root}); len(given) > 1 {
+		w.Input = given[1]
+	}
+	return w, err == nil
+}
+
+// loops holds the rounds of each loop against each other, and against the call that waited for them.
+func loops(calls []*messages.Call, byID map[messages.CallID]*messages.Call) (wrong []string) {
+	follows := map[messages.CallID]int{} // rounds that took the place of one
+	for _, c := range calls {
+		if !c.Step.GetAnswers() || c.Step.Loop.GetRound() < 2 {
+			continue
+		}
+		step := byID[messages.CallIDFrom(c.Taskparent)]
+		before := byID[messages.CallIDFrom(step.GetFlowparent())]
+		follows[messages.CallIDFrom(before.GetId())]++
+		if why := succeeds(c, step, before); why != "" {
+			wrong = append(wrong, fmt.Sprintf("round %d of the loop of call %s %s", c.Step.Loop.Round, messages.CallIDFrom(c.Flowparent), why))
+		}
+	}
+	for _, c := range calls {
+		if !c.Step.GetAnswers() {
+			continue
+		}
+		id, head := messages.CallIDFrom(c.Id), byID[messages.CallIDFrom(c.Flowparent)]
+		switch passed := c.Step.Loop.GetPassed(); {
+		case passed && follows[id] != 1:
+			wrong = append(wrong, fmt.Sprintf("workflow %s has passed its place on to %d rounds", id, follows[id]))
+		case passed:
+		case !bytes.Equal(head.GetWorkflow(), c.Id) || head.State != c.State || !bytes.Equal(head.Result, c.Result) || head.Error.GetType() != c.Error.GetType():
+			wrong = append(wrong, fmt.Sprintf("workflow %s is %s with %s, and the call that waited for it is %s with %s", id, c.State, c.Result, head.GetState(), head.GetResult()))
+		}
+	}
+	return wrong
+}
+
+// succeeds says why a round should not have taken the place of the one before, whose step answered with it.
+func succeeds(c, step, before *messages.Call) string {
+	switch loop := before.GetStep().GetLoop(); {
+	case !step.GetStep().GetLoop().GetPassed() || !loop.GetPassed():
+		return "comes of a step, or a round, that has not passed its place on"
+	case loop.Round+1 != c.Step.Loop.Round || !bytes.Equal(loop.Call, c.Flowparent):
+		return fmt.Sprintf("follows round %d of call %s", loop.Round, messages.CallIDFrom(loop.Call))
+	case before.Finished != c.Received:
+		return "did not begin as the one before ended"
+	case pausedAt(before, math.MaxInt64) && (len(c.Events) < 2 || c.Events[1].Name != "paused"):
+		return "is not paused, and the one before was"
+	}
+	return ""
+}
