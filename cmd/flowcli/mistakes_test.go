@@ -89,3 +89,19 @@ func TestWhoamiTellsOfARefusedCertificate(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestWhoWaitsForASavedWorkflowHearsWhatThatWaitsFor(t *testing.T) {
+	f := callsIn("running", "running")
+	f.calls[0].Workflow, f.calls[0].Waiting, f.calls[1].Waiting = f.calls[1].Id, "its function answered", "waits for an answer to approved"
+	var told strings.Builder
+	address := f.serve(t)
+	c := newCLI(world{err: &told, getenv: func(name string) string { return map[string]string{"FLOW_API": address}[name] }, user: func() string { return "joe" }})
+	net, err := c.connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	(&waiting{c: c, net: net, seen: f.calls[0]}).tell(t.Context())
+	if want := "workflow " + f.calls[1].Id + ": waits for an answer to approved\n"; told.String() != want {
+		t.Errorf("%q", told.String())
+	}
+}

@@ -103,6 +103,9 @@ func (w *waiting) tell(ctx context.Context) {
 	if stateOf(w.seen) == "running" {
 		what = ""
 	}
+	if its := w.ofItsWorkflow(ctx); its != "" {
+		now, what = its, ""
+	}
 	told := now
 	if strings.HasPrefix(now, "retry in ") {
 		told = fmt.Sprintf("retry %d", w.seen.Attempts) // the time that is left changes with each look
@@ -114,6 +117,20 @@ func (w *waiting) tell(ctx context.Context) {
 			w.tellLack(ctx)
 		}
 	}
+}
+
+// ofItsWorkflow says how the workflow stands that the call waits for: a saved one, or its function's answer. "": there is none.
+func (w *waiting) ofItsWorkflow(ctx context.Context) string {
+	if w.seen.Workflow == "" {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookTime)
+	defer cancel()
+	its, err := w.net.GetCall(ctx, w.seen.Workflow, false)
+	if err != nil || its.Waiting == "" {
+		return ""
+	}
+	return "workflow " + its.Id + ": " + briefly(its.Waiting)
 }
 
 func (w *waiting) tellLacksSlot(ctx context.Context) {
