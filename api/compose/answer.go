@@ -26,6 +26,9 @@ func (s *Service) look(p *plan, after kv.View) {
 		for _, argument := range unfilled(wired(socket)) {
 			p.warn("nothing fills %s of socket %s: what comes there will wait for it", argument, name)
 		}
+		if plug := p.addedCycle(wired(socket)); plug != "" {
+			p.warn("plug %s closes a cycle through socket %s: calls may go round for ever, and a full mailbox holds none of them back", plug, name)
+		}
 		if wrong := s.network.Misfit(after, socket); wrong != "" {
 			p.warn("the ticks of socket %s would make no calls: %s", name, wrong)
 		}
@@ -50,6 +53,18 @@ func (p *plan) touched() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// addedCycle names a plug that the plan adds or changes, and by which a socket's calls can come back to it.
+func (p *plan) addedCycle(socket *messages.ConfigureSocket) string {
+	for _, in := range socket.Incoming {
+		if in.Cyclic && slices.ContainsFunc(p.changes, func(c *Change) bool {
+			return c.Kind == messages.Kind_KIND_PLUG && c.Name == in.Name && c.Action != Left
+		}) {
+			return in.Name
+		}
+	}
+	return ""
 }
 
 // unfilled are the arguments for which a gate waits, and to which no plug leads.

@@ -97,6 +97,17 @@ func TestSinksStandInADocument(t *testing.T) {
 	}
 }
 
+func TestPlanWarnsOfACycle(t *testing.T) {
+	m := newMemory(t)
+	if p := m.compose(&messages.ComposeRequest{Text: diamond}); strings.Contains(strings.Join(p.Warnings, "\n"), "cycle") {
+		t.Errorf("a diamond is no cycle: %q", p.Warnings)
+	}
+	p := m.plan(&messages.ComposeRequest{Text: "plugs: [{name: back, from: mix.bill, to: mix.stock}]"})
+	if !strings.Contains(strings.Join(p.Warnings, "\n"), "plug back closes a cycle through socket mix.stock") {
+		t.Errorf("it warns of %q", p.Warnings)
+	}
+}
+
 func TestPlanTellsWhatDiffers(t *testing.T) {
 	m := newMemory(t)
 	m.compose(&messages.ComposeRequest{Text: diamond})
