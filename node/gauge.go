@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"context"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -107,4 +109,22 @@ func movedMuch(a, b *messages.NodeInfo) bool {
 	moved := func(x, y, whole float64) bool { return whole > 0 && (x-y > whole/10 || y-x > whole/10) }
 	return moved(float64(a.Diskusage), float64(b.Diskusage), float64(b.Disksize)) ||
 		moved(a.Memused, b.Memused, 100) || moved(a.Cpuload, b.Cpuload, float64(b.Cpus))
+}
+
+// withGauges gives nodes with the load, memory and disk that they last told by gossip. The model
+// has those of a node's start: each later one would be an entry of the log.
+func withGauges(nodes []*messages.Object, members []gossip.Member) []*messages.Object {
+	fresh := slices.Clone(nodes)
+	for _, m := range members {
+		i := slices.IndexFunc(nodes, func(o *messages.Object) bool {
+			return o.Id == m.Info.GetId() && o.GetNode().GetBoot() == m.Info.GetBoot()
+		})
+		if i < 0 {
+			continue
+		}
+		fresh[i] = proto.CloneOf(nodes[i])
+		node, told := fresh[i].GetNode(), m.Info
+		node.Cpuload, node.Memused, node.Freemem, node.Disksize, node.Diskusage = told.Cpuload, told.Memused, told.Freemem, told.Disksize, told.Diskusage
+	}
+	return fresh
 }

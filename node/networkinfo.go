@@ -35,6 +35,7 @@ func (i networkInfo) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 		return nil, err
 	}
 	info.Version, info.SeenBy, info.Age = messages.Version, n.name(), n.age().Milliseconds()
+	info.Nodes = withGauges(info.Nodes, n.gossip.Members())
 	known := map[messages.NodeID]string{}
 	for _, o := range info.Nodes {
 		known[messages.NodeID(o.GetId())] = o.GetName()
