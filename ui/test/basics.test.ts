@@ -40,7 +40,7 @@ test("a call is found by its id, with its error, its log and its time line", asy
   await page.getByRole("tab", { name: "Log" }).click();
   await page.getByText("It printed nothing").waitFor();
   await page.getByRole("tab", { name: "Details" }).click();
-  await page.getByRole("link", { name: "letter() line 5" }).click();
+  await page.getByRole("link", { name: "Open letter(), line 5" }).click();
   await page.locator(".function[open]", { hasText: "raise ValueError(reason)" }).waitFor();
   await done(page);
 });
@@ -130,7 +130,7 @@ test("back pressure is seen on the canvas, and leads to where it jams", async ()
   await network.jam(2);
   const page = await visit("/ui/");
   await page.getByText(/socket depot.parcel is full/).first().waitFor();
-  await page.getByRole("link", { name: "shop.bill" }).first().click();
+  await page.getByRole("link", { name: "shop.bill", exact: true }).first().click();
   await page.locator(".plug-label.full", { hasText: "billed" }).waitFor();
   await page.getByLabel(/^plug billed from shop.bill to depot.parcel, .*full$/).waitFor({ state: "attached" });
   await page.getByRole("link", { name: "Go to depot.parcel" }).waitFor();
@@ -246,10 +246,10 @@ test("a node that is gone is told, with the age of what is shown", async () => {
   const counted = await page.getByText(/calls match/).textContent();
   await network.stop("SIGKILL");
   await page.getByText(/no answer for/).waitFor();
-  await page.getByText(/This is how it was/).waitFor();
+  await page.getByText(/This is how it was/).first().waitFor();
   await network.start();
   await page.getByText("● live").waitFor();
-  await page.locator(".old").waitFor({ state: "detached" });
+  await page.locator(".old").first().waitFor({ state: "detached" });
   // Nothing is counted twice. The first answer may have fewer: a node lists calls while it still replays its log.
   await page.getByText(counted ?? "?", { exact: true }).waitFor();
   await visitor.done(page, /ERR_CONNECTION/);

@@ -188,6 +188,17 @@ test("two change one socket: the second sees both versions before hers is applie
   await Promise.all([visitor.done(first), visitor.done(second)]);
 });
 
+test("a new socket takes no name that one outside of the view has, and a removed one takes its plugs along", async () => {
+  await filled.ask("Compose/Apply", { text: JSON.stringify({ sockets: [{ name: "depot.parcel-2", processor: "depot", function: "parcel" }] }) });
+  const page = await visitor.visit(`${filled.url}/ui/flow?mode=edit&flow=office.stamp`);
+  await page.locator(".box", { hasText: "office.stamp" }).click();
+  await page.getByRole("button", { name: "Remove" }).click();
+  await page.getByText("3 changes").waitFor();
+  await page.getByRole("button", { name: "parcel", exact: true }).click();
+  await page.locator(".box.new", { hasText: "depot.parcel-3" }).waitFor();
+  await visitor.done(page);
+});
+
 test("what flowcli exports is imported into a new node, which exports the same", async (t) => {
   const network = new Network();
   t.after(() => network.remove());

@@ -12,39 +12,41 @@ mkdirSync(folder, { recursive: true });
 type Step = (page: Page) => Promise<unknown>;
 const click = (name: string): Step => (page) => page.getByRole("button", { name, exact: true }).first().click();
 const fill = (label: string, text: string): Step => (page) => page.getByLabel(label).first().fill(text);
+const seen = (what: string, hasText: string): Step => (page) => page.locator(what, { hasText }).first().waitFor();
 const press = (key: string): Step => (page) => page.keyboard.press(key);
 
-async function shoot(network: Network, prefix: string, views: Record<string, [path: string, ...Step[]]>) {
-  const page = await browser.newPage();
+type Views = Record<string, [path: string, ...Step[]]>;
+
+async function shootAt(network: Network, prefix: string, views: Views, width: number, height: number) {
+  const schemes = (["light", "dark"] as const).filter((scheme) => `${width}-${scheme}`.match(looks));
+  const page = await browser.newPage({ viewport: { width, height } });
   for (const [view, [path, ...steps]] of Object.entries(views)) {
-    for (const [width, height] of [[1280, 800], [1920, 1080]] as const) {
-      const schemes = (["light", "dark"] as const).filter((scheme) => `${width}-${scheme}`.match(looks));
-      if (!(prefix + view).match(only) || schemes.length === 0) continue;
-      await page.setViewportSize({ width, height });
-      await page.goto(`${network.url}/ui/${path}`);
-      await page.getByText(/● live|This network is closed/).waitFor();
-      await page.locator(".coming, .to-come").first().waitFor({ state: "detached" });
-      for (const step of steps) await step(page);
-      await page.waitForTimeout(800); // for the small parts that follow a view's first answer
-      for (const colorScheme of schemes) {
-        await page.emulateMedia({ colorScheme });
-        await page.screenshot({ path: `${folder}/${prefix}${view}-${width}-${colorScheme}.png`, animations: "disabled" });
-      }
-      await page.evaluate(() => localStorage.clear());
+    if (!(prefix + view).match(only) || schemes.length === 0) continue;
+    await page.goto(`${network.url}/ui/${path}`);
+    await page.getByText(/● live|not all data|This network is closed/).waitFor();
+    await page.locator(".coming, .to-come").first().waitFor({ state: "detached" });
+    for (const step of steps) await step(page);
+    await page.waitForTimeout(800); // for the small parts that follow a view's first answer
+    for (const colorScheme of schemes) {
+      await page.emulateMedia({ colorScheme });
+      await page.screenshot({ path: `${folder}/${prefix}${view}-${width}-${colorScheme}.png`, animations: "disabled" });
     }
+    await page.evaluate(() => localStorage.clear());
   }
   await page.close();
 }
 
+const shoot = (network: Network, prefix: string, views: Views) => Promise.all([shootAt(network, prefix, views, 1280, 800), shootAt(network, prefix, views, 1920, 1080)]);
+
 const plain = Object.fromEntries(["", "flow", "workflows", "calls", "dead", "code", "queues", "schedules", "sinks", "nodes", "changes"].map((path): [string, [string]] => [path || "home", [path]]));
 const browser = await open();
-const [full, empty] = [new Network("4"), new Network()];
+const [full, empty, beta, gamma] = [new Network("4"), new Network(), new Network(), new Network()];
 try {
   await showcase(full);
   const call = async (request: object) => `calls/${(await full.ask("Tasks/ListCalls", { ...request, rows: 1 })).calls?.[0]?.id}`;
   const failed = await call({ socket: "office.letter" });
   await shoot(full, "", {
-    ...plain, table: ["flow?as=table"], at: ["flow?flow=shop.bill&at=shop.bill"], edit: ["flow?mode=edit&flow=shop.bill", click("parcel")],
+    ...plain, home: ["", seen(".tiles b", "/s")], table: ["flow?as=table"], at: ["flow?flow=shop.bill&at=shop.bill"], edit: ["flow?mode=edit&flow=shop.bill", click("parcel")],
     review: ["flow?mode=edit", click("parcel"), click("Review and apply…")], yaml: ["flow?mode=edit", click("YAML…")],
     search: ["calls?text=sign"], nomatch: ["calls?state=failed&socket=shop.order"], group: ["dead?socket=office.letter"], redrive: ["dead", click("Send again…")],
     failedcall: [failed], twocalls: [`${failed}?tab=compare`], waitingcall: [`${await call({ socket: "depot.parcel" })}?tab=run`],
@@ -54,12 +56,22 @@ try {
     log: [`${await call({ socket: "shop.say" })}?tab=log`], send: [failed, click("Send again…")], correct: ["dead", click("Correct these…")],
     sure: ["nodes", click("Take out of service…")], keys: ["", press("?")], commands: ["calls", press("Control+k")], find: ["", fill("Find an id", "shop")],
   });
-  await full.stop();
+  let stopped: Promise<void> | undefined;
+  let there = 0;
+  const stop: Step = async () => void (++there === (looks ? 1 : 2) && (stopped = full.stop())); // once the page is there in both widths
+  await shoot(full, "", { unanswered: ["", seen(".tiles b", "/s"), stop, seen(".frame + .aged", "Nobody answers")] });
+  await (stopped ?? full.stop());
   await empty.start();
   await shoot(empty, "empty-", { ...plain, edit: ["flow?mode=edit"], nowhere: ["nowhere"] });
-  await empty.stop();
-  await empty.start("--local-trust=false");
-  await shoot(empty, "", { login: [""] });
+  await empty.fill();
+  const { invite = "" } = await empty.ask("Access/Invite", {});
+  await Promise.all([beta.start("--name", "beta", "--join", invite), gamma.start("--name", "gamma", "--join", invite)]);
+  await shoot(empty, "", { threenodes: ["nodes", seen(".health", "1 may be lost")] });
+  await Promise.all([beta.stop("SIGKILL"), gamma.stop("SIGKILL")]);
+  await shoot(empty, "", { nomajority: ["nodes", seen(".trouble", "No answer from beta, gamma")] });
+  await empty.stop("SIGKILL");
+  await full.start("--local-trust=false");
+  await shoot(full, "", { login: [""] });
 } finally {
-  await Promise.all([browser.close(), full.remove(), empty.remove()]);
+  await Promise.all([browser.close(), ...[full, empty, beta, gamma].map((network) => network.remove())]);
 }

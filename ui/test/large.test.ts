@@ -23,8 +23,6 @@ const views = ["", "flow", "flow?as=table", "flow?mode=edit", "workflows", "call
 /** What a view may take until it has data; and in a second of looking at it. */
 const budget = { bytes: 290_000, work: 1000 };
 const homeWork = 400;
-/** The designer also reads the whole network as a document. */
-const documentBytes = 50_000;
 const seconds = 3;
 const budgetPerSecond = { bytes: 20_000, work: 150 };
 
@@ -51,7 +49,7 @@ test("many sockets and calls", { skip: large ? false : "sizes are asked for: `ma
         await page.waitForTimeout(1000 * seconds); // somebody looks at it
         const then = await meter.cost();
         t.diagnostic(`/ui/${view}: seen after ${seen} ms, ${first.bytes} bytes and ${first.work} ms; then in a second ${Math.round(then.bytes / seconds)} bytes and ${Math.round(then.work / seconds)} ms`);
-        if (first.bytes > budget.bytes + (view.endsWith("edit") ? documentBytes : 0) || first.work > (view ? budget.work : homeWork) || then.bytes / seconds > budgetPerSecond.bytes || then.work / seconds > budgetPerSecond.work) over.push(view);
+        if (first.bytes > budget.bytes || first.work > (view ? budget.work : homeWork) || then.bytes / seconds > budgetPerSecond.bytes || then.work / seconds > budgetPerSecond.work) over.push(view);
         await visitor.done(page);
       }
       assert.deepEqual(over, []);
@@ -59,8 +57,21 @@ test("many sockets and calls", { skip: large ? false : "sizes are asked for: `ma
 
     await t.test("what waits is found, whatever its name", async () => {
       const page = await visitor.visit(`${network.url}/ui/`);
-      await page.getByRole("link", { name: "office.stamp" }).click();
+      await page.getByRole("link", { name: "office.stamp", exact: true }).click();
       await page.locator(".box.chosen", { hasText: "office.stamp" }).waitFor();
+      await visitor.done(page);
+    });
+
+    await t.test("the designer reads what is chosen, and no more", async () => {
+      const page = await visitor.visit();
+      const meter = await Meter.on(page);
+      await page.goto(`${network.url}/ui/flow?mode=edit&flow=shop.order`);
+      await shown(page);
+      await meter.cost();
+      await page.locator(".box", { hasText: "shop.price" }).click();
+      await page.getByLabel("Retries").waitFor({ timeout: within(5) });
+      const { bytes } = await meter.cost();
+      assert.ok(bytes < budgetPerSecond.bytes, `choosing a socket took ${bytes} bytes`);
       await visitor.done(page);
     });
 

@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import type { Page } from "playwright-core";
 
 /** Cost is what a view takes of the browser and the network. */
@@ -26,7 +27,14 @@ export class Meter {
     // Time of the processor: a machine that does much else does not make a page slow.
     await session.send("Performance.enable", { timeDomain: "threadTicks" });
     await session.send("Network.enable");
-    session.on("Network.loadingFinished", ({ encodedDataLength }) => (meter.bytes += encodedDataLength));
+    // A worker's script does not finish loading in the page's session. It counts by its file, once: after that the browser has it.
+    const [scripts, workers] = [new Set<string>(), new Set<string>()];
+    session.on("Network.requestWillBeSent", ({ requestId, request }) => request.url.includes(".worker-") && scripts.add(requestId));
+    session.on("Network.loadingFinished", ({ requestId, encodedDataLength }) => (meter.bytes += scripts.has(requestId) ? 0 : encodedDataLength));
+    page.on("worker", (worker) => {
+      if (!workers.has(worker.url())) meter.bytes += statSync(`${new URL(worker.url()).pathname.replace("/ui/", "dist/")}.gz`).size;
+      workers.add(worker.url());
+    });
     await page.addInitScript(() => {
       // What the worker of all tabs asks for counts, too: so the page asks by itself.
       delete (globalThis as { SharedWorker?: unknown }).SharedWorker;

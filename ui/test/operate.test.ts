@@ -34,6 +34,10 @@ test("a socket is told to run by itself, and the list says when", async () => {
   await page.locator(".ticks div", { hasText: "06:30 GMT+9" }).nth(4).waitFor();
   await page.getByRole("button", { name: "Schedule", exact: true }).click();
   await page.getByRole("row", { name: /shop.order At 06:30, Monday through Friday 30 6 \* \* 1-5 Asia\/Tokyo not yet .* in / }).waitFor();
+  await page.getByRole("row", { name: /shop.order/ }).getByRole("button", { name: "Change…" }).click();
+  await page.getByLabel("When").fill("0 7 * * *");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("row", { name: /shop.order At 07:00 .* Asia\/Tokyo/ }).waitFor();
   await visitor.done(page);
 });
 
@@ -79,6 +83,8 @@ test("labels stand at nodes and processors; where no node has them, the page say
   const page = await visitor.visit(`${network.url}/ui/code?name=films`);
   await page.getByText(text).waitFor();
   await page.getByRole("listitem").filter({ hasText: /^gpu=a100$/ }).waitFor();
+  await page.getByRole("link", { name: "Queues" }).click();
+  await page.getByRole("row", { name: "films.say 1 5 bytes" }).waitFor();
   await page.goto(`${network.url}/ui/nodes`);
   await page.getByText(text).waitFor();
   await page.getByRole("listitem").filter({ hasText: /^zone=eu$/ }).waitFor();
@@ -161,5 +167,7 @@ test("a group of failures shows when they happened", async () => {
   const page = await visitor.visit(`${network.url}/ui/dead?socket=shop.bill`);
   await page.locator(".spark > :first-child .failed").waitFor();
   assert.equal(await page.locator(".spark .failed").count(), 2);
+  await page.goto(`${network.url}/ui/code?name=shop`);
+  await page.locator(".versions").getByText(/\d+ recent calls, 2 failed/).waitFor();
   await visitor.done(page);
 });

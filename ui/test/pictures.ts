@@ -14,6 +14,17 @@ async function draft(page: Page): Promise<void> {
   await page.locator(".box.new").hover(); // waits until the picture stands still
 }
 
+/** reports has calls go through while home watches, so that it has rates to show. */
+async function reports(page: Page): Promise<void> {
+  await page.locator(".tiles b", { hasText: "/s" }).first().waitFor();
+  await network.ask("Tasks/SubmitBatch", { socket: "office.report", data: Array.from({ length: 30 }, (_, day) => `[${day + 1}]`) });
+  await network.run("office.report", "[31]");
+  await network.run("shop.say", '["paper"]');
+  await page.getByRole("row", { name: /finished .*paper/ }).waitFor();
+  await page.locator(".causes li", { hasText: "office.report" }).waitFor({ state: "detached" });
+  await page.getByRole("link", { name: /^Ended [1-9]/ }).waitFor();
+}
+
 const folder = "../docs/pictures";
 const network = new Network("4");
 const browser = await open();
@@ -39,6 +50,7 @@ try {
   ] as const) {
     const page = await browser.newPage({ viewport: { width: 1280, height: name === "call" || name === "workflow" ? 520 : 800 }, colorScheme });
     await page.goto(`${network.url}/ui/${path}`);
+    if (name === "home") await reports(page);
     await page.getByText(seen).first().waitFor();
     await page.getByText("● live").waitFor();
     if (name === "home") await page.locator(".bars").waitFor();

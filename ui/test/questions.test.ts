@@ -26,6 +26,14 @@ const view = (name: string) => (page: Page) => page.getByRole("navigation", { na
 
 test("why is nothing happening: no click", () => asked([], /socket depot.parcel is full/, /^bottleneck$/));
 
+test("home says how fast calls are accepted", async () => {
+  const page = await visitor.visit(`${network.url}/ui/`);
+  await page.getByRole("link", { name: /^Accepted .*\/s/ }).waitFor();
+  await network.ask("Tasks/SubmitBatch", { socket: "office.report", data: Array.from({ length: 20 }, () => "[1]") });
+  for (const name of [/^Accepted [1-9]/, /^Ended [1-9]/]) await page.getByRole("link", { name }).waitFor();
+  await visitor.done(page);
+});
+
 test("what failed, and can I send it again: three clicks", async () => {
   await network.run("office.letter", '["no ink"]');
   const { letters = [] } = await network.ask("Tasks/ListDead", { rows: 256 });
@@ -35,7 +43,7 @@ test("what failed, and can I send it again: three clicks", async () => {
   );
 });
 
-test("where is the bottleneck: one click", () => asked([(page) => page.getByRole("link", { name: "shop.bill" })], /Go to depot.parcel/));
+test("where is the bottleneck: one click", () => asked([(page) => page.getByRole("link", { name: "shop.bill", exact: true })], /Go to depot.parcel/));
 
 test("where is a call, and what became of it: found by its id", async () => {
   const call = await network.run("office.letter", '["who knows"]');

@@ -53,7 +53,7 @@ export function Code() {
 function Processor({ name }: { name: string }) {
   const live = useLive("Objects/Get", { kind: "KIND_PROCESSOR", name }, 1500);
   return (
-    <div className="card">
+    <div className="card processor">
       <Shown live={live}>{(data) => <Whole data={data} />}</Shown>
     </div>
   );
@@ -67,6 +67,7 @@ function Whole({ data }: { data: ObjectResponse }) {
   const p = object.processor ?? {};
   const deployments = (data.related ?? []).filter((o) => o.deployment);
   const tasks = (data.related ?? []).filter((o) => o.task);
+  const sockets = (data.related ?? []).filter((o) => o.socket).map((o) => o.name ?? "");
   // Why it runs nowhere stands beside its slots; a build that failed has lines of its own.
   const unplaced = deployments.length === 0 && object.status === "starting" ? object.message : "";
   const control = (action: string) => act(ask("Objects/Control", { processor: object.name ?? "", action }));
@@ -161,7 +162,7 @@ function Whole({ data }: { data: ObjectResponse }) {
           ))}
         </tbody>
       </table>
-      {!p.builtinEcho && <Versions processor={object.name ?? ""} runs={repositoryCommit(runs)} next={repositoryCommit(p.resolvedCommit)} />}
+      {!p.builtinEcho && <Versions processor={object.name ?? ""} sockets={sockets} runs={repositoryCommit(runs)} next={repositoryCommit(p.resolvedCommit)} />}
       <h3>Functions</h3>
       {tasks.map((task) => (
         <FunctionText key={task.id} of={task} processor={object} />
@@ -179,7 +180,7 @@ function Deployment({ of: { deployment = {}, status, message } }: { of: ObjectJS
           <State of={status} />
         </td>
         <td className="number">
-          {deployment.running ?? 0} of {deployment.cpus ?? 0} slots run
+          {deployment.running ?? 0} of {count(deployment.cpus, "slot")} started
         </td>
         <td className="wide">{deployment.nextStatus && <><span className="muted">next code</span> <State of={deployment.nextStatus} /></>}</td>
       </tr>

@@ -4,12 +4,14 @@ import type { Commit, ObjectResponse } from "../api/messages";
 import { useLive } from "../live/live";
 import { useOnce } from "../live/once";
 import { Act, useAction } from "../look/act";
+import { count } from "../look/count";
 import { sure } from "../look/sure";
 import { Text } from "../look/text";
 import { Time } from "../look/time";
 import { choose, usePlace } from "../place";
 import { repositoryCommit, shortCommit } from "./commit";
 import { Compare } from "./compare";
+import { mostCalls, useOutcomes } from "./outcomes";
 
 /** runAt lets a processor run a commit, and stay there; an empty one is the tip of its branch, which it follows from then on. */
 export const runAt = (name: string, commit: string): Promise<ObjectResponse> =>
@@ -18,11 +20,12 @@ export const runAt = (name: string, commit: string): Promise<ObjectResponse> =>
 const few = 5;
 
 /** Versions are the commits of a processor's branch and those that it was told to run: any can run, and any two be compared. */
-export function Versions({ processor, runs, next }: { processor: string; runs: string; next: string }) {
+export function Versions({ processor, sockets, runs, next }: { processor: string; sockets: string[]; runs: string; next: string }) {
   const { query } = usePlace();
   const { act, problem } = useAction();
   const [whole, setWhole] = useState(false);
   const branch = useOnce("Objects/ListCommits", { processor }, { anew: next });
+  const outcomes = useOutcomes(sockets);
   const changes = useLive("Access/ListAudit", { kind: "KIND_PROCESSOR", name: processor, rows: 1000 }, 5000).data?.changes ?? [];
   const rollouts = changes.filter((r) => r.commit).map((r) => ({ ...r, commit: repositoryCommit(r.commit) })).filter((r, i, all) => r.commit !== all[i + 1]?.commit);
   const commits = new Map<string, Commit>(branch.data?.commits?.map((commit) => [commit.hash ?? "", commit]));
@@ -52,11 +55,16 @@ export function Versions({ processor, runs, next }: { processor: string; runs: s
         <tbody>
           {shown.map(([hash, { subject, author, time }]) => {
             const rollout = rollouts.find((r) => r.commit === hash);
+            const outcome = outcomes.get(hash);
             return (
               <tr key={hash}>
                 <td className="id">{shortCommit(hash)}</td>
                 <td className="wide">
                   <Text>{subject}</Text> <Text className="muted">{author}</Text>
+                </td>
+                <td className="number" title={`Among the latest calls of each socket, ${mostCalls.toLocaleString()} in all`}>
+                  {outcome && count(outcome.ended, "recent call")}
+                  {!!outcome?.failed && <span className="bad">, {outcome.failed.toLocaleString()} failed</span>}
                 </td>
                 <td className="muted">
                   {rollout ? "asked for" : "committed"} <Time at={rollout?.time ?? time} /> {rollout?.user && <Text>{`by ${rollout.user}`}</Text>}

@@ -17,6 +17,7 @@ const theme = EditorView.theme({
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.5" },
   ".cm-content": { caretColor: "var(--ink)", minHeight: "8rem" },
+  ".cm-gutter": { minHeight: "8rem !important" },
   ".cm-gutters": { background: "var(--sunk)", color: "var(--soft)", border: "0" },
   ".cm-activeLine": { background: "var(--active-line)" },
 });

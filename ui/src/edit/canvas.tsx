@@ -95,7 +95,7 @@ export function EditCanvas({ sockets, plugs, places, byHand, picked, pick, place
           <Background gap={24} />
           <Controls showInteractive={false} position="top-right" fitViewOptions={fitting} />
         </ReactFlow>
-        {sockets.length === 0 && <p className="hint">Drag functions here from the left. A repository brings them.</p>}
+        {sockets.length === 0 && <p className="hint">Name a repository and a module on the left, then drag its functions here.</p>}
       </div>
     </Afar>
   );

@@ -1,6 +1,5 @@
 import { ReactFlowProvider, type Connection } from "@xyflow/react";
-import { useCallback, useEffect, useState } from "react";
-import { ask, told, type Refusal } from "../api/ask";
+import { useEffect, useRef, useState } from "react";
 import type { ComposeRequest, Function as FunctionJSON, TopologyResponse } from "../api/messages";
 import { count } from "../look/count";
 import { refresh } from "../live/live";
@@ -10,20 +9,20 @@ import type { Places } from "../flow/arrange";
 import { usePlaces } from "../flow/places";
 import { sure } from "../look/sure";
 import { EditCanvas, type Picked } from "./canvas";
-import { documentOf, find, put, sections, useDraft, type Item, type Section } from "./draft";
-import { drawn, free, join, without, type Exported } from "./network";
+import { documentOf, find, put, useDraft } from "./draft";
+import { useReader } from "./exported";
+import { drawn, free, join, plugItem, plugsAt, without, type Wanted } from "./network";
 import { Palette, takesOfChosen, type Chosen } from "./palette";
 import { Review } from "./review";
 import { EditSide } from "./side";
 import { YamlDialog } from "./yaml";
 
-/** The picture is shown while the document of a large network is still on its way, but cannot be changed yet. */
-const unread: Exported = { items: {}, seen: [] };
-
 /** Editor changes the flow: first in a draft, which nobody sees, and then in one step. */
 export default function Editor({ view, flow }: { view: string; flow: TopologyResponse }) {
   const { draft, change, place, tidy, undo, redo, drop } = useDraft();
-  const { exported = unread, error, load } = useExported();
+  const latest = useRef(draft); // a change is made when the network has answered
+  useEffect(() => void (latest.current = draft));
+  const { reader, error } = useReader();
   const [picked, pick] = useState<Picked>();
   const [review, setReview] = useState<ComposeRequest>();
   const [yaml, setYaml] = useState(false);
@@ -31,36 +30,41 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
   const { sockets, plugs } = drawn(flow, draft);
   const placing = usePlaces(view, { sockets, plugs });
   useSteps(undo, redo);
-  if (error) return <Problem error={error} again={load} />;
   if (!placing.places) return <Coming />;
   const move = (moved: Places) => place(placing.move(moved));
 
   const add = async (chosen: Chosen, at?: { x: number; y: number }) => {
     const takes = await takesOfChosen(chosen);
-    const name = free(draft, exported, "sockets", `${chosen.processor}.${chosen.function}`);
-    const item: Item = { name, processor: chosen.processor, function: chosen.function };
-    change((d) => put(d, { section: "sockets", name, item, takes, fresh: true }, exported.seen));
-    if (at) move({ [name]: at });
-    pick({ section: "sockets", name });
+    const wanted = `${chosen.processor}.${chosen.function}`;
+    reader.like(wanted, (exported) => {
+      const name = free(latest.current, exported, "sockets", wanted);
+      change((d) => put(d, { section: "sockets", name, item: { name, processor: chosen.processor, function: chosen.function }, takes, fresh: true }, []));
+      if (at) move({ [name]: at });
+      pick({ section: "sockets", name });
+    });
   };
-  const addProcessor = (gitrepo: string, module: string, functions: FunctionJSON[]) => {
-    const name = free(draft, exported, "processors", module);
-    change((d) => put(d, { section: "processors", name, item: { name, gitrepo, module }, functions, fresh: true }, exported.seen));
+  const addProcessor = (gitrepo: string, module: string, functions: FunctionJSON[]) =>
+    reader.like(module, (exported) => {
+      const name = free(latest.current, exported, "processors", module);
+      change((d) => put(d, { section: "processors", name, item: { name, gitrepo, module }, functions, fresh: true }, []));
+    });
+  const lead = (wanted: Wanted) => {
+    const item = plugItem(wanted);
+    reader.like(item.name, (exported) => change((d) => join(d, exported, item)));
   };
   const connect = ({ source, target, sourceHandle, targetHandle }: Connection) => {
     move({}); // a new layout would pull boxes from under the mouse
-    const takes = sockets.find((s) => s.name === target)?.arguments ?? [];
-    change((d) => join(d, exported, { from: source, to: target, argument: targetHandle ?? "", type: sourceHandle ?? "RESULT" }, takes).draft);
+    lead({ from: source, to: target, argument: targetHandle ?? "", type: sourceHandle ?? "RESULT", takes: sockets.find((s) => s.name === target)?.arguments ?? [] });
   };
   const remove = ({ section, name }: NonNullable<Picked>) => {
-    const fresh = find(draft, section, name)?.fresh;
-    change((d) => (section === "sockets" ? without(d, exported, plugs, name) : put(d, { section, name }, exported.seen)));
-    if (fresh) pick(undefined);
+    const gone = section === "sockets" ? plugsAt(plugs, name) : [name];
+    if (find(draft, section, name)?.fresh) pick(undefined);
+    reader.named([name, ...gone], (exported) => change((d) => without(d, exported, gone, section === "sockets" ? name : undefined)));
   };
   return (
     <>
       <div className="filters" role="toolbar" aria-label="Draft">
-        <b>{exported === unread ? "Reading the network…" : draft.changes.length === 0 ? "No changes yet" : count(draft.changes.length, "change")}</b>
+        <b>{draft.changes.length === 0 ? "No changes yet" : count(draft.changes.length, "change")}</b>
         <button onClick={undo} disabled={!undo} title="Ctrl+Z">
           Undo
         </button>
@@ -76,9 +80,6 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
             Forget
           </button>
         )}
-        <button className="main" disabled={draft.changes.length === 0} onClick={() => setReview({ text: documentOf(draft), seen: draft.seen })}>
-          Review and apply…
-        </button>
         {way && draft.changes.length === 0 && (
           <span role="status">
             Applied.{" "}
@@ -87,9 +88,13 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
             </button>
           </span>
         )}
+        <button className="main" disabled={draft.changes.length === 0} onClick={() => setReview({ text: documentOf(draft), seen: draft.seen })}>
+          Review and apply…
+        </button>
       </div>
+      {error && <Problem error={error} />}
       {placing.error && <Problem error={placing.error} />}
-      <div className="look" inert={exported === unread}>
+      <div className="look">
         <Palette fresh={draft.changes.filter((c) => c.section === "processors" && c.fresh)} add={(chosen) => void add(chosen)} addProcessor={addProcessor} />
         <ReactFlowProvider>
           <EditCanvas
@@ -97,7 +102,7 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
             drop={(chosen, at) => void add(chosen, at)} join={connect} remove={remove}
           />
         </ReactFlowProvider>
-        {picked && <EditSide picked={picked} pick={pick} draft={draft} exported={exported} sockets={sockets} plugs={plugs} edit={change} />}
+        {picked && <EditSide picked={picked} pick={pick} draft={draft} reader={reader} sockets={sockets} plugs={plugs} edit={change} lead={lead} remove={remove} />}
       </div>
       {yaml && <YamlDialog close={() => setYaml(false)} review={(text) => (setYaml(false), setReview({ text }))} />}
       {review && (
@@ -111,32 +116,12 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
               drop();
             }
             pick(undefined);
-            load();
+            refresh();
           }}
         />
       )}
     </>
   );
-}
-
-/** useExported reads what documents say of the network, and again when somebody has changed it from here. */
-function useExported() {
-  const [exported, setExported] = useState<Exported>();
-  const [error, setError] = useState<Refusal>();
-  const load = useCallback(() => {
-    setError(undefined);
-    ask("Compose/Export", { json: true }).then(
-      (answer) => {
-        const items = JSON.parse(answer.text || "{}") as Partial<Record<Section, Item[]>>;
-        for (const section of sections) items[section] ??= [];
-        setExported({ items, seen: answer.seen ?? [] });
-        refresh();
-      },
-      (e: unknown) => setError(told(e)),
-    );
-  }, []);
-  useEffect(load, [load]);
-  return { exported, error, load };
 }
 
 /** useWayBack keeps the document that takes the last changes back, as long as this tab lives. */

@@ -1,7 +1,7 @@
 import type { FlowPlug, FlowSocket, Seen, TopologyResponse } from "../api/messages";
 import { find, put, type Change, type Draft, type Item, type Section } from "./draft";
 
-/** Exported is the network as a document, and marks of what is in it. */
+/** Exported is some objects as a document has them, and their marks. */
 export interface Exported {
   items: Partial<Record<Section, Item[]>>;
   seen: Seen[];
@@ -47,31 +47,45 @@ function plugOf(item: Item): FlowPlug {
 export const itemOf = (draft: Draft, exported: Exported, section: Section, name: string): Item | undefined =>
   find(draft, section, name)?.item ?? exported.items[section]?.find((item) => item.name === name);
 
+export const numbered = (wanted: string, n: number): string => (n === 1 ? wanted : `${wanted}-${n}`);
+
 /** free gives a name that nobody has: the wanted one, or that with a number. */
 export function free(draft: Draft, exported: Exported, section: Section, wanted: string): string {
   const taken = (name: string) => !!itemOf(draft, exported, section, name) || !!find(draft, section, name);
   for (let n = 1; ; n++) {
-    const name = n === 1 ? wanted : `${wanted}-${n}`;
-    if (!taken(name)) return name;
+    if (!taken(numbered(wanted, n))) return numbered(wanted, n);
   }
 }
 
-/** join draws a plug from a socket to an argument of another. The only argument of a function needs no name. */
-export function join(draft: Draft, exported: Exported, plug: { from: string; to: string; argument: string; type: string }, takes: string[]): { draft: Draft; name: string } {
-  const item: Omit<Item, "name"> = { from: plug.from, to: plug.to };
-  if (plug.argument && takes.length > 1) item.argument = plug.argument;
-  if (plug.type === "ERROR") item.type = "ERROR";
-  const wanted = `${plug.from}-${plug.type === "ERROR" ? "error-" : ""}${plug.to}${item.argument ? `.${String(item.argument)}` : ""}`;
-  const name = free(draft, exported, "plugs", wanted.slice(0, longestName));
-  return { draft: put(draft, { section: "plugs", name, item: { ...item, name } as Item, fresh: true }, exported.seen), name };
+/** Wanted is a plug that somebody draws, and the arguments of its target. */
+export interface Wanted {
+  from: string;
+  to: string;
+  argument: string;
+  type: string;
+  takes: string[];
 }
 
 const longestName = 72;
 
-/** without takes a socket away, and the plugs that lead from it and to it. */
-export function without(draft: Draft, exported: Exported, plugs: FlowPlug[], socket: string): Draft {
-  for (const plug of plugs) {
-    if (plug.source === socket || plug.target === socket) draft = put(draft, { section: "plugs", name: plug.name ?? "" }, exported.seen);
-  }
-  return put(draft, { section: "sockets", name: socket }, exported.seen);
+/** plugItem is a plug under the name that says its ends. The only argument of a function needs no name. */
+export function plugItem({ from, to, argument, type, takes }: Wanted): Item {
+  const named = argument && takes.length > 1;
+  const name = `${from}-${type === "ERROR" ? "error-" : ""}${to}${named ? `.${argument}` : ""}`.slice(0, longestName);
+  return { from, to, ...(named && { argument }), ...(type === "ERROR" && { type }), name };
+}
+
+/** join draws a plug, under a name that is free. */
+export function join(draft: Draft, exported: Exported, item: Item): Draft {
+  const name = free(draft, exported, "plugs", item.name);
+  return put(draft, { section: "plugs", name, item: { ...item, name }, fresh: true }, []);
+}
+
+/** plugsAt are the names of the plugs that lead from a socket and to it. */
+export const plugsAt = (plugs: FlowPlug[], socket: string): string[] => plugs.filter((plug) => plug.source === socket || plug.target === socket).map((plug) => plug.name ?? "");
+
+/** without takes some plugs away, and a socket if one is named. */
+export function without(draft: Draft, exported: Exported, plugs: string[], socket?: string): Draft {
+  for (const name of plugs) draft = put(draft, { section: "plugs", name }, exported.seen);
+  return socket ? put(draft, { section: "sockets", name: socket }, exported.seen) : draft;
 }

@@ -40,7 +40,7 @@ export function Palette({ fresh, add, addProcessor }: { fresh: Change[]; add: (c
   return (
     <aside className="palette card" aria-label="Functions">
       <h2>Functions</h2>
-      <p className="muted">Drag one onto the canvas, or press Enter on it.</p>
+      <p className="muted">{names.length + fresh.length > 0 ? "Click one, or drag it onto the canvas." : "Name a module to get its functions."}</p>
       {fresh.map((p) => (
         <Group key={p.name} name={p.name} open={first === p.name} toggle={setOpen} note="new">
           {(p.functions ?? []).map((f) => (

@@ -2,7 +2,8 @@ import { useEffect, useRef, useState } from "react";
 import { Text } from "../look/text";
 import { find, put, type Change, type Draft, type Item, type Value } from "./draft";
 import type { Picked } from "./canvas";
-import { itemOf, join, without, type DrawnPlug, type DrawnSocket, type Exported } from "./network";
+import type { Reader } from "./exported";
+import { itemOf, type DrawnPlug, type DrawnSocket, type Exported, type Wanted } from "./network";
 
 interface Field {
   word: string;
@@ -31,10 +32,12 @@ interface Props {
   picked: NonNullable<Picked>;
   pick: (picked: Picked) => void;
   draft: Draft;
-  exported: Exported;
+  reader: Reader;
   sockets: DrawnSocket[];
   plugs: DrawnPlug[];
   edit: (next: (draft: Draft) => Draft) => void;
+  lead: (wanted: Wanted) => void;
+  remove: (picked: NonNullable<Picked>) => void;
 }
 
 /** EditSide says what is picked, and changes it: all that the mouse can do is here for the keyboard. */
@@ -52,17 +55,21 @@ export function EditSide(props: Props) {
           ✕
         </button>
       </header>
-      {picked.section === "sockets" ? <Socket {...props} /> : <PlugEnds {...props} />}
+      {picked.section === "sockets" ? <Socket key={picked.name} {...props} /> : <PlugEnds {...props} />}
     </aside>
   );
 }
 
-function Socket({ picked, pick, draft, exported, sockets, plugs, edit }: Props) {
+const unread: Exported = { items: {}, seen: [] };
+
+function Socket({ picked, pick, draft, reader, sockets, plugs, edit, lead, remove }: Props) {
+  const [exported, setExported] = useState(unread);
+  useEffect(() => reader.named([picked.name], setExported), []);
   const socket = sockets.find((s) => s.name === picked.name);
   const change = find(draft, "sockets", picked.name);
   const item = itemOf(draft, exported, "sockets", picked.name);
-  if (!socket) return <p className="muted">It is not there any more.</p>;
-  if (socket.fate === "gone" || !item) return <Gone change={change} edit={edit} />;
+  if (!socket || (!item && exported !== unread)) return <p className="muted">It is not there any more.</p>;
+  if (socket.fate === "gone") return <Gone change={change} edit={edit} />;
   const processor = find(draft, "processors", socket.processor ?? "");
   const set = (section: "sockets" | "processors", before: Item, was: Change | undefined) => (word: string, value: Value | undefined) =>
     edit((d) => put(d, { ...was, section, name: before.name, item: said(before, word, value) }, exported.seen));
@@ -71,7 +78,7 @@ function Socket({ picked, pick, draft, exported, sockets, plugs, edit }: Props) 
       <p className="mono wrap">
         {socket.function}({(socket.arguments ?? []).join(", ")})
       </p>
-      <Lead from={picked.name} sockets={sockets} lead={(to, argument, type) => edit((d) => join(d, exported, { from: picked.name, to: to.name ?? "", argument, type }, to.arguments ?? []).draft)} />
+      <Lead from={picked.name} sockets={sockets} lead={(to, argument, type) => lead({ from: picked.name, to: to.name ?? "", argument, type, takes: to.arguments ?? [] })} />
       <ul className="ends-list">
         {plugs
           .filter((p) => p.fate !== "gone" && (p.source === picked.name || p.target === picked.name))
@@ -83,7 +90,7 @@ function Socket({ picked, pick, draft, exported, sockets, plugs, edit }: Props) 
             </li>
           ))}
       </ul>
-      <Fields fields={[{ word: "queue", label: "Queue", hint: socket.processor ?? "" }, ...socketFields]} item={item} set={set("sockets", item, change)} />
+      {item && <Fields fields={[{ word: "queue", label: "Queue", hint: socket.processor ?? "" }, ...socketFields]} item={item} set={set("sockets", item, change)} />}
       {processor?.item && (
         <>
           <h3>
@@ -93,7 +100,7 @@ function Socket({ picked, pick, draft, exported, sockets, plugs, edit }: Props) 
         </>
       )}
       <div className="actions">
-        <button className="danger" onClick={() => (edit((d) => without(d, exported, plugs, picked.name)), socket.fate === "new" && pick(undefined))}>
+        <button className="danger" onClick={() => remove(picked)}>
           Remove
         </button>
       </div>
@@ -156,7 +163,7 @@ function Lead({ from, sockets, lead }: { from: string; sockets: DrawnSocket[]; l
   );
 }
 
-function PlugEnds({ picked, pick, draft, exported, plugs, edit }: Props) {
+function PlugEnds({ picked, draft, plugs, edit, remove }: Props) {
   const plug = plugs.find((p) => p.name === picked.name);
   if (!plug) return <p className="muted">It is not there any more.</p>;
   const change = find(draft, "plugs", picked.name);
@@ -167,7 +174,7 @@ function PlugEnds({ picked, pick, draft, exported, plugs, edit }: Props) {
         The {plug.type === "ERROR" ? "error" : "result"} of <Text>{plug.source}</Text> fills {plug.argument ? <b>{plug.argument}</b> : "the first argument"} of <Text>{plug.target}</Text>.
       </p>
       <div className="actions">
-        <button className="danger" onClick={() => (edit((d) => put(d, { section: "plugs", name: picked.name }, exported.seen)), plug.fate === "new" && pick(undefined))}>
+        <button className="danger" onClick={() => remove(picked)}>
           Remove
         </button>
       </div>

@@ -15,7 +15,7 @@ export function YamlDialog({ close, review }: { close: () => void; review: (text
     <Dialog title="The network as YAML" close={close}>
       <label>
         What stands here is the file of <code>flowcli compose</code>. Change it, or open another one.
-        <textarea rows={18} spellCheck={false} value={text} onChange={(event) => setText(event.target.value)} autoFocus />
+        <textarea className="document" wrap="off" rows={22} spellCheck={false} value={text} onChange={(event) => setText(event.target.value)} autoFocus />
       </label>
       {error && <Problem error={error} />}
       <footer>

@@ -22,6 +22,7 @@ export const Box = memo(function Box({ data: { socket, chosen, fate = "", editin
   const inputs = inputsOf(socket);
   const at = (argument: string): number => Number(socket.inputs?.find((i) => i.argument === argument)?.waiting ?? 0);
   const look = { className: `box ${chosen ? "chosen" : ""} ${fate} ${causeTone(socket.oldest?.cause)}`, style: { width: boxWidth, height: heightOf(socket) } };
+  const idle = !socket.oldest && !socket.rate && !socket.figures?.running;
   if (afar)
     return (
       <div {...look} data-afar>
@@ -67,7 +68,7 @@ export const Box = memo(function Box({ data: { socket, chosen, fate = "", editin
           </li>
         </ul>
       </div>
-      <footer>
+      <footer className={idle ? "muted" : undefined}>
         {fate ? (
           <b className={fate}>{fate}</b>
         ) : socket.figures ? (

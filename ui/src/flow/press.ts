@@ -11,6 +11,12 @@ const busyFrom = 0.6;
 
 export const waitingAt = (socket: FlowSocket | undefined): number => Number(socket?.figures?.queued ?? 0);
 
+/** fullness is the share of its mailbox that a socket uses, by calls or by bytes; 0 if that has no bound. */
+export function fullness(socket: FlowSocket | undefined): number {
+  const share = (has: string | undefined, most: string | undefined): number => (most ? Number(has ?? 0) / Number(most) : 0);
+  return Math.max(share(socket?.figures?.queued, socket?.maxLength), share(socket?.figures?.queuedBytes, socket?.maxLengthBytes));
+}
+
 /** pressOn reads the press on a plug from its ends. */
 export function pressOn(plug: FlowPlug, source: FlowSocket | undefined, target: FlowSocket | undefined): Press {
   const input = target?.inputs?.find((i) => i.argument === (plug.argument || target.arguments?.[0]) || i.plug === plug.name);
@@ -20,8 +26,8 @@ export function pressOn(plug: FlowPlug, source: FlowSocket | undefined, target: 
   if (!target?.figures) return { waiting: 0, tone: "warn", text: "?" };
   if (held) return { waiting, tone: "full", text: `${waiting.toLocaleString()} · full` };
   const count = room && !input ? `${waiting.toLocaleString()} / ${room.toLocaleString()}` : waiting.toLocaleString();
-  if (room && waiting >= room) return { waiting, tone: "full", text: `${count} · full` };
-  return { waiting, tone: room && waiting >= busyFrom * room ? "warn" : "calm", text: count };
+  if (fullness(target) >= 1) return { waiting, tone: "full", text: `${count} · full` };
+  return { waiting, tone: fullness(target) >= busyFrom ? "warn" : "calm", text: count };
 }
 
 /** jamBehind follows who holds whom back, to the socket that waits for no other. Plugs may form a cycle. */

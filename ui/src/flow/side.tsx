@@ -3,8 +3,11 @@ import type { TopologyResponse } from "../api/messages";
 import { useLive } from "../live/live";
 import { CallLink, Outcome } from "../look/call";
 import { Act, useAction } from "../look/act";
+import { causeTone } from "../look/cause";
 import { Chart } from "../look/chart";
 import { Command, shellQuote, Shown, State } from "../look/parts";
+import { count } from "../look/count";
+import { size } from "../look/size";
 import { Text } from "../look/text";
 import { Since, Time } from "../look/time";
 import { SendDialog } from "../pages/send";
@@ -34,7 +37,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
         </button>
       </header>
       {socket?.oldest && (
-        <p className="headline warn">
+        <p className={`headline ${causeTone(socket.oldest.cause)}`}>
           <Text>{socket.oldest.text}</Text>{" "}
           <span className="muted">
             ·&nbsp;<Since at={socket.oldest.since} />
@@ -72,6 +75,12 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
           </dd>
           <dt>Rate</dt>
           <dd>{toGo(socket) || perSecond(socket.rate)}</dd>
+          {socket.figures?.queued && (
+            <>
+              <dt>Queued</dt>
+              <dd>{count(socket.figures.queued, "call")}, {size(socket.figures.queuedBytes)}</dd>
+            </>
+          )}
           <dt>Processor</dt>
           <dd>
             <Link to={href("/code", { name: socket.processor })}>
@@ -106,7 +115,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
           data.calls?.length ? (
             <ul className="latest">
               {data.calls.map((call) => (
-                <li key={call.id}>
+                <li key={call.id} className="call">
                   <State of={call.state} /> <CallLink id={call.id} />{" "}
                   <span className="muted">
                     <Time at={call.received} />
@@ -124,7 +133,7 @@ export function Side({ name, flow }: { name: string; flow: TopologyResponse }) {
           )
         }
       </Shown>
-      {running && <SendDialog socket={name} data={socket?.arguments?.length ? "[]" : ""} close={() => setRunning(false)} sent={(id) => go(href(`/calls/${id}`))} />}
+      {running && <SendDialog socket={name} of={socket} data={socket?.arguments?.length ? "[]" : ""} close={() => setRunning(false)} sent={(id) => go(href(`/calls/${id}`))} />}
     </aside>
   );
 }

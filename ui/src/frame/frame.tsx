@@ -2,10 +2,11 @@ import { useEffect, type ReactNode } from "react";
 import { useLive } from "../live/live";
 import type { NetworkInfo } from "../api/messages";
 import { href, Link, usePlace } from "../place";
-import { lasting, useNow } from "../look/time";
+import { age, useNow } from "../look/time";
 import { useSession } from "../api/session";
 import { Login, Who } from "./login";
 import { Search } from "./search";
+import { Old } from "../look/parts";
 import { Questions } from "../look/sure";
 import { useFailedToday } from "../pages/dead-today";
 import { Shortcuts } from "./shortcuts";
@@ -17,6 +18,7 @@ export function Frame({ children }: { children: ReactNode }) {
   const network = useLive("Objects/GetNetwork", {}, 3000);
   const { needed } = useSession();
   const failed = useFailedToday(!!network.data).live.data;
+  const lost = network.error?.passing === true;
   const at = views.find(([to]) => to !== "/" && (path === to || path.startsWith(`${to}/`))) ?? (path === "/" ? views[0] : undefined);
   useEffect(() => {
     document.title = `${at?.[1] ?? "Not found"} · ${network.data?.name || "flow"}`;
@@ -36,11 +38,11 @@ export function Frame({ children }: { children: ReactNode }) {
           ))}
         </nav>
         {!needed && <Search />}
-        {!needed && <Health network={network.data} lost={network.error?.passing === true} at={network.at} />}
+        {!needed && <Health network={network.data} lost={lost} at={network.at} />}
         {!needed && <Who />}
       </header>
-      {network.data && <Trouble network={network.data} />}
-      <main>{needed ? <Login /> : children}</main>
+      {network.data && (lost ? <Old at={network.at} /> : <Trouble network={network.data} />)}
+      <main className={lost && network.data ? "old" : undefined}>{needed ? <Login /> : children}</main>
       <Shortcuts />
       <Questions />
     </>
@@ -59,7 +61,7 @@ function Health({ network, lost, at }: { network: NetworkInfo | undefined; lost:
       <span hidden={lost || broken}>
         {up} {up === 1 ? "node" : "nodes"}, {may === 0 ? "none" : may} may be lost
       </span>
-      {lost ? <b className="bad">✗ no answer for {lasting(Math.max(1000, Math.floor((now - at) / 1000) * 1000))}</b> : broken ? <b className="bad">✗ not all data are served</b> : <b className="good">● live</b>}
+      {lost ? <b className="bad">✗ no answer for {age(Math.max(1000, now - at))}</b> : broken ? <b className="bad">✗ not all data are served</b> : <b className="good">● live</b>}
     </Link>
   );
 }

@@ -40,7 +40,7 @@ export function Login() {
   return (
     <section className="login card">
       <h1>Log in</h1>
-      <p className="muted">This network is closed: it wants to know who asks.</p>
+      <p className="muted">This network is closed to visitors.</p>
       {token() && !error && <p className="warn">Your login has ended, or is not known here.</p>}
       <form onSubmit={(event) => (event.preventDefault(), enter(byPassword()))}>
         <label>

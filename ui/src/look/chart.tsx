@@ -84,12 +84,18 @@ const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-d
 function Bars({ all, each }: { all: Bar[]; each: number }) {
   const most = Math.max(1, ...all.map((bar) => bar.finished + bar.failed));
   const told = all.filter((bar) => bar.finished + bar.failed > 0).map((bar) => `${clock.format(bar.from)}: ${bar.finished} finished, ${bar.failed} failed`);
+  const unknown = all.filter((bar) => !bar.known).length; // the first ones
   const [first, last] = [all[0], all.at(-1)];
   return (
     <>
       <div className="bars" role="img" aria-label={`Ended in each ${each === 1 ? "minute" : `${each} minutes`}: ${told.slice(-10).join("; ") || "nothing"}`}>
-        {all.map((bar) => (
-          <i key={bar.from} className={bar.known ? "" : "unknown"} title={title(bar, each)}>
+        {unknown > 0 && (
+          <span className="unknown" style={{ flex: unknown }} title="The node had not started yet, or remembers no more">
+            {unknown > all.length / 3 && "not recorded"}
+          </span>
+        )}
+        {all.slice(unknown).map((bar) => (
+          <i key={bar.from} title={title(bar, each)}>
             <i className="failed" style={{ height: `${(100 * bar.failed) / most}%` }} />
             <i className="finished" style={{ height: `${(100 * bar.finished) / most}%` }} />
           </i>
@@ -108,7 +114,6 @@ function Bars({ all, each }: { all: Bar[]; each: number }) {
 
 function title(bar: Bar, each: number): string {
   const when = `${clock.format(bar.from)} – ${clock.format(bar.from + each * minute)}`;
-  if (!bar.known) return `${when}: the node had not started yet, or remembers no more`;
   const times = bar.attempts ? `; waited ${lasting(bar.waited / bar.attempts / 1000)}, ran ${lasting(bar.ran / bar.attempts / 1000)} on average` : "";
   return `${when}: ${bar.finished.toLocaleString()} finished, ${bar.failed.toLocaleString()} failed${times}`;
 }

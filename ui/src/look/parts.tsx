@@ -2,7 +2,7 @@ import { useEffect, useRef, useState, type ReactNode } from "react";
 import type { Refusal } from "../api/ask";
 import type { Live } from "../live/live";
 import { refresh } from "../live/live";
-import { lasting, useNow } from "./time";
+import { age, useNow } from "./time";
 import { visible } from "./text";
 
 /** States have a sign beside their colour: not everybody tells colours apart. */
@@ -59,11 +59,12 @@ export function Shown<T>({ live, rows = 5, coming = <Coming rows={rows} />, chil
   );
 }
 
-function Old({ at }: { at: number }) {
+/** Old says how long nobody has answered. */
+export function Old({ at }: { at: number }) {
   const now = useNow();
   return (
     <div className="aged" role="status">
-      Nobody answers. This is how it was {lasting(Math.max(1000, Math.floor((now - at) / 1000) * 1000))} ago; it goes on by itself.
+      Nobody answers. This is how it was {age(Math.max(1000, now - at))} ago; it goes on by itself.
     </div>
   );
 }

@@ -10,7 +10,7 @@ export function sure(question: string, follows: string, verb: string, then: () =
     <Dialog title={question} close={close}>
       <p className="sure wrap">{follows}</p>
       <footer>
-        <button onClick={close}>Leave</button>
+        <button onClick={close}>Back</button>
         <button className="main" onClick={() => (close(), then())}>
           {verb}
         </button>

@@ -47,6 +47,9 @@ export function lasting(ms: number): string {
   return count(Math.round(ms / 86_400_000), "day");
 }
 
+/** age says milliseconds that go on counting: in whole seconds. */
+export const age = (ms: number): string => (ms < 60_000 ? `${Math.max(0, Math.floor(ms / 1000))} s` : lasting(ms));
+
 /** useNow is the time now, every so often. */
 export function useNow(every = 1000): number {
   const [now, setNow] = useState(Date.now);
@@ -61,10 +64,9 @@ export function useNow(every = 1000): number {
 export function Since({ at, ago = false }: { at: Micros; ago?: boolean }) {
   const now = useNow();
   if (!known(at)) return null;
-  const seconds = Math.max(0, Math.floor((now - millis(at)) / 1000));
   return (
     <time dateTime={new Date(millis(at)).toISOString()} title={exact(at)}>
-      {seconds < 60 ? `${seconds} s` : lasting(1000 * seconds)}
+      {age(now - millis(at))}
       {ago && " ago"}
     </time>
   );

@@ -93,7 +93,7 @@ export function Bulk({ title, collect, would: trying, work, question, verb, past
       )}
       {error && <Problem error={error} />}
       <footer>
-        {state === "working" ? <button onClick={() => stop.current.abort()}>Stop</button> : <button onClick={close}>{state === "over" ? "Close" : "Leave"}</button>}
+        {state === "working" ? <button onClick={() => stop.current.abort()}>Stop</button> : <button onClick={close}>{state === "over" ? "Close" : "Back"}</button>}
         {(state === "looking" || state === "asking") && (
           <button className={danger ? "danger" : "main"} disabled={state !== "asking" || total === 0 || !sure} onClick={() => void start()}>
             {verb} {total}

@@ -30,7 +30,7 @@ export function Frames({ call, socket }: { call: CallInfo; socket: FlowSocket })
     <p className="actions">
       {all.filter(([, file]) => file === module).slice(-8).map(([, , line, fn], i) => (
         <Link key={i} className="chip" to={href("/code", { name: socket.processor, fn, commit: call.commit })}>
-          <Text className="mono">{`${fn}()`}</Text> line {line} ▸
+          Open <Text className="mono">{`${fn}()`}</Text>, line {line}
         </Link>
       ))}
     </p>

@@ -84,7 +84,7 @@ function Why({ why, socket }: { why: Explanation | undefined; socket: FlowSocket
       {why.since && (
         <span className="muted">
           {" "}
-          for <Since at={why.since} />
+          ·&nbsp;<Since at={why.since} />
         </span>
       )}
       {why.behind && (
@@ -96,7 +96,7 @@ function Why({ why, socket }: { why: Explanation | undefined; socket: FlowSocket
       {why.target && (
         <>
           {" "}
-          <Link to={href("/flow", { at: why.target })}>Go to {why.target}</Link>
+          <Link className="cure" to={href("/flow", { at: why.target })}>Go to {why.target}</Link>
         </>
       )}
       {socket && <Cure cause={why.cause} socket={socket} />}
@@ -117,7 +117,7 @@ function Actions({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
       {call.isWorkflow ? <Steer call={call} /> : over ? <Act right="RUN_TASK" on={call.socket} className="main" aria-keyshortcuts="r" onClick={() => setSending(true)}>Send again…</Act> : <Act right="CANCEL_TASK" on={call.socket} onClick={() => sure("Cancel this call?", "What it has done until now stays done.", "Cancel it", cancel)}>Cancel</Act>}
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
       {!call.isWorkflow && <Copy text={command} label="Copy as command" />}
-      {sending && <SendDialog socket={call.socket ?? ""} data={asData(call.arguments, socket)} close={() => setSending(false)} sent={(id) => go(href(`/calls/${id}`))} />}
+      {sending && <SendDialog socket={call.socket ?? ""} of={socket} data={asData(call.arguments, socket)} close={() => setSending(false)} sent={(id) => go(href(`/calls/${id}`))} />}
       {error && <Problem error={error} />}
     </div>
   );
@@ -230,10 +230,19 @@ function RunTable({ calls, of, more }: { calls: CallInfo[]; of: string; more: st
   return (
     <div className="scroll">
       <table>
+        <thead>
+          <tr>
+            <th>State</th>
+            <th>Call</th>
+            <th>Socket</th>
+            <th className="number">Ran</th>
+            <th className="wide">Outcome</th>
+          </tr>
+        </thead>
         <tbody>
           {calls.map((call) => (
             <tr key={call.id} className={call.id === of ? "at" : ""}>
-              <td style={{ paddingInlineStart: `${0.75 + 1.5 * Math.min(12, depth.get(call.id ?? "") ?? 0)}rem` }}>
+              <td style={{ paddingInlineStart: `calc(var(--cell) + ${1.5 * Math.min(12, depth.get(call.id ?? "") ?? 0)}rem)` }}>
                 <State of={stateOf(call)} />
               </td>
               <td>
@@ -250,6 +259,7 @@ function RunTable({ calls, of, more }: { calls: CallInfo[]; of: string; more: st
           ))}
         </tbody>
       </table>
+      {calls.length === 1 && <p className="muted note">No other call of this run is known.</p>}
       {more && <p className="more"><Link to={more}>The whole run</Link></p>}
     </div>
   );

@@ -40,7 +40,7 @@ export function EditDialog({ letter, close }: { letter: DeadInfo; close: () => v
       </label>
       {error && <Problem error={error} />}
       <footer>
-        <button onClick={close}>Leave</button>
+        <button onClick={close}>Cancel</button>
         <button disabled={busy || text === undefined} onClick={() => save(false)}>
           Save
         </button>

@@ -57,7 +57,7 @@ export function Patch({ filter, socket, close }: { filter: ListDeadRequest; sock
         </label>
         <footer>
           <button type="button" onClick={close}>
-            Leave
+            Cancel
           </button>
           <button className="main">See what it would do</button>
         </footer>

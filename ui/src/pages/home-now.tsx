@@ -1,3 +1,4 @@
+import type { Object as ObjectJSON } from "../api/messages";
 import { useLive } from "../live/live";
 import { count } from "../look/count";
 import { millis } from "../look/time";
@@ -7,19 +8,29 @@ import { shortCommit } from "../code/commit";
 const most = 4;
 const day = 86_400_000;
 
+/** rollOut says how far a processor's code has got. */
+function rollOut({ id, name, status, processor }: ObjectJSON, deployments: ObjectJSON[]): string {
+  if (status === "failed") return `${name} does not start`;
+  const commit = shortCommit(processor?.resolvedCommit);
+  const own = deployments.filter(({ deployment }) => deployment?.processor === id);
+  const failed = own.filter(({ deployment }) => deployment?.nextStatus === "failed").length;
+  return failed ? `${name} cannot roll out ${commit}: it does not start${own.length > 1 ? ` on ${failed} of ${own.length} nodes` : ""}` : `${name} rolls out ${commit}`;
+}
+
 /** Now names what is going on beside the calls: code that rolls out or does not start, and schedules that leave ticks out. */
 export function Now() {
   const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 200 }, 5000).data?.objects ?? [];
   const schedules = useLive("Objects/ListSchedules", {}, 15_000).data?.schedules ?? [];
+  const rolling = processors.some((p) => p.processor?.serving);
+  const deployments = useLive("Objects/List", rolling ? { kind: "KIND_DEPLOYMENT", rows: 1000 } : undefined, 5000).data?.objects ?? [];
   const news = [
-    ...processors.filter((p) => p.processor?.serving || p.status === "failed").map(({ name, status, processor }) => ({
-      to: href("/code", { name }), text: status === "failed" ? `${name} does not start` : `${name} has yet to roll out ${shortCommit(processor?.resolvedCommit)}`,
-    })),
+    ...processors.filter((p) => p.processor?.serving || p.status === "failed").map((p) => ({ to: href("/code", { name: p.name }), text: rollOut(p, deployments) })),
     ...schedules.filter((s) => s.skipped && Date.now() - millis(s.last) < day).map((s) => ({ to: href("/schedules"), text: `${s.socket} has left out ${count(s.skipped, "tick")}` })),
   ];
+  const troubled = processors.some((p) => p.status === "failed") || deployments.some((d) => d.deployment?.nextStatus === "failed");
   if (news.length === 0) return null;
   return (
-    <p className="headline busy now">
+    <p className={`headline now ${troubled ? "warn" : "busy"}`}>
       <b>Now</b>
       {news.slice(0, most).map(({ to, text }) => (
         <Link key={text} to={to}>

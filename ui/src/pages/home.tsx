@@ -12,6 +12,7 @@ import { href, Link } from "../place";
 import { CallTable } from "./calls";
 import { useFailedToday } from "./dead-today";
 import { Now } from "./home-now";
+import { Rates } from "./home-rates";
 import { Quickstart } from "./quickstart";
 import { jamBehind } from "../flow/press";
 import { toGo } from "../look/rate";
@@ -30,6 +31,7 @@ function Overview() {
   return (
     <>
       <h1 className="hidden">Home</h1>
+      <Rates oldest={waiting.data?.sockets?.[0]} />
       <Now />
       <div className="halves">
         <section className="card">
@@ -76,7 +78,7 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
   return (
     <>
       <header className="title">
-        <h2>{total === 0 ? (unknown.length ? "Nothing that is known of waits" : "Nothing waits") : `${others > 0 ? "More than " : ""}${total.toLocaleString()} ${total === 1 ? "waits" : "wait"}`}</h2>
+        <h2>{total === 0 ? (unknown.length ? "Nothing that is known of waits" : "Nothing waits") : `${others > 0 ? "More than " : ""}${total.toLocaleString()} ${total === 1 ? "call waits" : "calls wait"}`}</h2>
         <Link to={href("/calls", { state: "unfinished", order: "oldest" })}>Calls that have not ended</Link>
       </header>
       {unknown.length > 0 && (
@@ -115,7 +117,7 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
               <Where of={call} />
               <br />
               <span className="muted">
-                waits for somebody to answer <Text>{call.awaits?.[0]?.event}</Text>
+                waits for somebody to answer “<Text>{call.awaits?.[0]?.event}</Text>”
               </span>
             </span>
             <span className="number muted">

@@ -100,50 +100,55 @@ function Machine({ node, others, lost, placed, processors }: { node: ObjectJSON;
           </Act>
         </div>
       </header>
-      <div className="slots" role="img" aria-label={`${slots.length} slots on ${spec.cpus ?? 0} CPUs`}>
-        {slots.map((name, i) => (
-          <i key={i} title={`${name}${states[i] ? `: ${words[states[i]] ?? states[i]}` : ""}`} className={states[i]} style={{ background: `hsl(${hue(name)} 55% 50%)` }} />
-        ))}
-        {Array.from({ length: free }, (_, i) => (
-          <i key={`free ${i}`} title="free" className="free" />
-        ))}
-      </div>
-      <ul className="legend">
-        {[...taken].map(([name, n]) => (
-          <li key={name}>
-            <i style={{ background: `hsl(${hue(name)} 55% 50%)` }} />
-            <Link to={href("/code", { name })}>
-              <Text>{name}</Text>
-            </Link>{" "}
-            {n}
-          </li>
-        ))}
-        {!placed.data && placed.error && <li className="warn">who has its slots is unknown</li>}
-        {free > 0 && <li className="muted">{free} free</li>}
-        {now.length > 0 && <li className="muted">{busy === 0 ? "none runs a call now" : `${count(busy, "runs a call", "run a call")} now`}</li>}
-        {!node.enabled && <li className="warn">out of service</li>}
-      </ul>
-      {!lost && node.status === "up" && spec.memsize && (
-        <div className="gauges">
-          <label>
-            load <b>{(spec.cpuload ?? 0).toFixed(1)}</b>
-            <progress max={spec.cpus || 1} value={spec.cpuload ?? 0} />
-          </label>
-          <label>
-            memory <b>{Math.round(spec.memused ?? 0)} %</b> of {Math.round(Number(spec.memsize) / 2 ** 30)} GiB
-            <progress max={100} value={spec.memused ?? 0} />
-          </label>
+      <div className="sides">
+        <div>
+          <div className="slots" role="img" aria-label={`${slots.length} slots on ${spec.cpus ?? 0} CPUs`}>
+            {slots.map((name, i) => (
+              <i key={i} title={`${name}${states[i] ? `: ${words[states[i]] ?? states[i]}` : ""}`} className={states[i]} style={{ background: `hsl(${hue(name)} 55% 50%)` }} />
+            ))}
+            {Array.from({ length: free }, (_, i) => (
+              <i key={`free ${i}`} title="free" className="free" />
+            ))}
+          </div>
+          <ul className="legend">
+            {[...taken].map(([name, n]) => (
+              <li key={name}>
+                <i style={{ background: `hsl(${hue(name)} 55% 50%)` }} />
+                <Link to={href("/code", { name })}>
+                  <Text>{name}</Text>
+                </Link>{" "}
+                {n}
+              </li>
+            ))}
+            {!placed.data && placed.error && <li className="warn">who has its slots is unknown</li>}
+            {free > 0 && <li className="muted">{free} free</li>}
+            {now.length > 0 && <li className="muted">{busy === 0 ? "none runs a call now" : `${count(busy, "runs a call", "run a call")} now`}</li>}
+            {!node.enabled && <li className="warn">out of service</li>}
+          </ul>
+          {!lost && node.status === "up" && spec.memsize && (
+            <div className="gauges">
+              <label>
+                load <b>{(spec.cpuload ?? 0).toFixed(1)}</b>
+                <progress className={(spec.cpuload ?? 0) > (spec.cpus || 1) ? "warn" : ""} max={spec.cpus || 1} value={spec.cpuload ?? 0} />
+              </label>
+              <label>
+                memory <b>{Math.round(spec.memused ?? 0)} %</b> of {Math.round(Number(spec.memsize) / 2 ** 30)} GiB
+                <progress className={(spec.memused ?? 0) > 90 ? "warn" : ""} max={100} value={spec.memused ?? 0} />
+              </label>
+            </div>
+          )}
         </div>
-      )}
-      <Labels of={spec.labels} />
-      <dl className="details">
-        <dt>Address</dt>
-        <dd>{spec.apiAddress}</dd>
-        <dt>Version</dt>
-        <dd className="wrap">{spec.version}</dd>
-        {spec.isolation && <dt>Isolation</dt>}
-        {spec.isolation && <dd>{isolations[spec.isolation] ?? spec.isolation}</dd>}
-      </dl>
+        <dl className="details">
+          <dt>Address</dt>
+          <dd>{spec.apiAddress}</dd>
+          <dt>Version</dt>
+          <dd className="wrap">{spec.version}</dd>
+          {spec.isolation && <dt>Isolation</dt>}
+          {spec.isolation && <dd>{isolations[spec.isolation] ?? spec.isolation}</dd>}
+          {spec.labels && <dt>Labels</dt>}
+          {spec.labels && <dd><Labels of={spec.labels} /></dd>}
+        </dl>
+      </div>
       {problem}
     </article>
   );
@@ -156,7 +161,7 @@ function InVain({ processors }: { processors: ObjectJSON[] }) {
   return (
     <section>
       <h2>Slots that are asked for in vain</h2>
-      <ul className="latest">
+      <ul className="latest card">
         {short.map((p) => (
           <li key={p.id}>
             <Link to={href("/code", { name: p.name })}>

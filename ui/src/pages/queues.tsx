@@ -3,14 +3,15 @@ import { ask, told, type Refusal } from "../api/ask";
 import type { FlowSocket, Object as ObjectJSON, PublishResponse } from "../api/messages";
 import { useDrawn } from "../flow/drawn";
 import { refresh, useLive } from "../live/live";
-import { CallLink, SocketLink } from "../look/call";
+import { CallLink } from "../look/call";
 import { Act } from "../look/act";
 import { Command, Dialog, Empty, Problem, Shown } from "../look/parts";
 import { Text } from "../look/text";
 import { choose, href, Link, usePlace } from "../place";
 import { useOnce } from "../live/once";
 import { count } from "../look/count";
-import { Since } from "../look/time";
+import { size } from "../look/size";
+import { QueueRow } from "./queue-row";
 
 /** Queues shows what they hold, and who takes what is published to them. */
 export function Queues() {
@@ -31,7 +32,7 @@ export function Queues() {
       <Shown live={queues}>
         {(data) =>
           data.objects?.length ? (
-            <div className="pile">
+            <div className={name ? "alone" : "pile"}>
               {data.objects
                 .filter((queue) => !name || queue.name === name)
                 .map((queue) => (
@@ -57,12 +58,14 @@ function Queue({ queue, sockets, some }: { queue: ObjectJSON; sockets: FlowSocke
   const [publishing, setPublishing] = useState(false);
   const spec = queue.queue ?? {};
   const alone = usePlace().query.has("name");
-  const weight = ({ figures }: FlowSocket): number => Number(!!(figures?.queued || figures?.atGate));
-  const shown = (sockets ?? []).toSorted((a, b) => weight(b) - weight(a)).slice(0, alone ? undefined : few);
-  const room = Number(spec.maxLength ?? 0);
+  const all = sockets ?? [];
+  const weight = ({ figures }: FlowSocket): number => Number(figures?.queued ?? 0) + Number(figures?.atGate ?? 0);
+  // By whether something waits, not by how much: rows would change places each second.
+  const shown = all.toSorted((a, b) => Math.sign(weight(b)) - Math.sign(weight(a))).slice(0, alone ? undefined : few);
+  const sum = (figure: "queued" | "queuedBytes"): number => all.reduce((total, { figures }) => total + Number(figures?.[figure] ?? 0), 0);
   return (
     <article className="card">
-      <header className="title">
+      <header className="title line">
         <h2>
           <Text>{queue.name}</Text>
         </h2>
@@ -76,34 +79,32 @@ function Queue({ queue, sockets, some }: { queue: ObjectJSON; sockets: FlowSocke
         </div>
       </header>
       {!some && sockets?.length === 0 && <p className="muted">No socket takes from it.</p>}
-      <table>
-        <tbody>
-          {shown.map((socket) => {
-            const waiting = Number(socket.figures?.queued ?? 0);
-            const { binding, inputs, oldest } = socket;
-            return (
-              <tr key={socket.id}>
-                <td className="wide">
-                  <SocketLink name={socket.name} />
-                  {spec.qtype !== "fanout" && binding && <span className="muted"> ← {binding}</span>}
-                  {inputs && (
-                    <small className="warn gate">
-                      gate: {inputs.map((input) => `${input.argument} ${input.waiting ? `${input.waiting} there` : "missing"}`).join(", ")}
-                      {oldest?.cause === "gate" && <> for <Since at={oldest.since} /></>}
-                    </small>
-                  )}
-                </td>
-                <td className={`number ${room && waiting >= room ? "bad" : waiting ? "" : "muted"}`}>
-                  <Link className="plain" to={href("/calls", { socket: socket.name, state: "queued", order: "oldest" })}>
-                    {socket.figures ? waiting.toLocaleString() : "?"} {room > 0 && `of ${room.toLocaleString()} `}wait{room > 0 && waiting >= room && ": full"}
-                  </Link>
-                </td>
+      {shown.length > 0 && (
+        <table>
+          <thead>
+            <tr>
+              <th className="wide">Socket</th>
+              <th className="number">Queued</th>
+              <th className="number" title="Of the arguments of the queued calls">Size</th>
+            </tr>
+          </thead>
+          <tbody>
+            {shown.map((socket) => (
+              <QueueRow key={socket.id} socket={socket} />
+            ))}
+          </tbody>
+          {!some && all.length > 1 && all.every(({ figures }) => figures) && (
+            <tfoot>
+              <tr>
+                <td className="wide">{shown.length < all.length ? <Link to={href("/queues", { name: queue.name })}>All {all.length} sockets</Link> : "All sockets"}</td>
+                <td className="number">{sum("queued").toLocaleString()}</td>
+                <td className="number">{sum("queuedBytes") ? size(sum("queuedBytes")) : "–"}</td>
               </tr>
-            );
-          })}
-        </tbody>
-      </table>
-      {!alone && (some || shown.length < (sockets?.length ?? 0)) && <p><Link to={href("/queues", { name: queue.name })}>All its sockets</Link></p>}
+            </tfoot>
+          )}
+        </table>
+      )}
+      {!alone && some && <p><Link to={href("/queues", { name: queue.name })}>All its sockets</Link></p>}
       {alone && some && <p><Link to={href("/flow", { queue: queue.name, as: "table" })}>Search its other sockets</Link></p>}
       {publishing && <Publish queue={queue} close={() => setPublishing(false)} />}
     </article>

@@ -1,30 +1,33 @@
 import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
+import type { ScheduleInfo } from "../api/messages";
 import { refresh, useLive } from "../live/live";
 import { Dialog, Problem } from "../look/parts";
 import { Ticks } from "./schedule-ticks";
 
-/** ScheduleDialog has a socket run by itself. When it will stands in the list then. */
-export function ScheduleDialog({ close }: { close: () => void }) {
+/** ScheduleDialog has a socket run by itself, or changes a schedule that there is. */
+export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => void }) {
   const sockets = useLive("Objects/List", { kind: "KIND_SOCKET", rows: 300 }, 30_000);
-  const [name, setName] = useState("");
-  const [cron, setCron] = useState("");
-  const [timezone, setTimezone] = useState(() => Intl.DateTimeFormat().resolvedOptions().timeZone);
-  const [scheduleData, setData] = useState("");
+  const [name, setName] = useState(of?.socket ?? "");
+  const [cron, setCron] = useState(of?.cron ?? "");
+  const [timezone, setTimezone] = useState(() => (of ? (of.timezone ?? "") : Intl.DateTimeFormat().resolvedOptions().timeZone));
+  const [scheduleData, setData] = useState(of?.data ?? "");
   const [error, setError] = useState<Refusal>();
   const schedule = () => {
     setError(undefined);
-    const socket = { cron: cron.trim(), timezone: timezone.trim(), scheduleData: scheduleData.trim(), scheduleType: "CRON", scheduled: true, schedulePaused: false };
+    const socket = { cron: cron.trim(), timezone: timezone.trim(), scheduleData: scheduleData.trim(), scheduleType: "CRON", scheduled: true, schedulePaused: of?.state === "paused" };
     const fields = ["cron", "timezone", "schedule_data", "schedule_type", "scheduled", "schedule_paused"].map((field) => `socket.${field}`);
     ask("Objects/Update", { kind: "KIND_SOCKET", name: name.trim(), object: { kind: "KIND_SOCKET", socket }, fields }).then(() => (refresh(), close()), (e: unknown) => setError(told(e)));
   };
   return (
-    <Dialog title="Schedule a socket" close={close}>
+    <Dialog title={of ? `Change the schedule of ${of.socket}` : "Schedule a socket"} close={close}>
       <form onSubmit={(event) => (event.preventDefault(), schedule())}>
-        <label>
-          Socket
-          <input list="sockets" value={name} onChange={(event) => setName(event.target.value)} required autoFocus />
-        </label>
+        {!of && (
+          <label>
+            Socket
+            <input list="sockets" value={name} onChange={(event) => setName(event.target.value)} required autoFocus />
+          </label>
+        )}
         <datalist id="sockets">
           {(sockets.data?.objects ?? []).map((socket) => (
             <option key={socket.id}>{socket.name}</option>
@@ -46,9 +49,9 @@ export function ScheduleDialog({ close }: { close: () => void }) {
         {error && <Problem error={error} />}
         <footer>
           <button type="button" onClick={close}>
-            Leave
+            Cancel
           </button>
-          <button className="main">Schedule</button>
+          <button className="main">{of ? "Save" : "Schedule"}</button>
         </footer>
       </form>
     </Dialog>

@@ -6,7 +6,7 @@ import { SocketLink } from "../look/call";
 import { Act } from "../look/act";
 import { Command, Empty, Problem, shellQuote, Shown, State } from "../look/parts";
 import { Text } from "../look/text";
-import { lasting, millis, Time, useNow } from "../look/time";
+import { age, lasting, millis, Time, useNow } from "../look/time";
 import { WithSocket } from "../look/with-socket";
 import { go, href, Link } from "../place";
 import { ScheduleDialog } from "./schedule-dialog";
@@ -17,6 +17,9 @@ export function Schedules() {
   const live = useLive("Objects/ListSchedules", { next: 2 }, 3000);
   const [error, setError] = useState<Refusal>();
   const [adding, setAdding] = useState(false);
+  const [changing, setChanging] = useState<ScheduleInfo>();
+  // Only the answer about one socket has the arguments of its ticks.
+  const change = (socket: string) => act(ask("Objects/ListSchedules", { socket }).then(({ schedules }) => setChanging(schedules?.[0])));
   const act = (work: Promise<unknown>) => {
     setError(undefined);
     work.then(refresh, (e: unknown) => setError(told(e)));
@@ -53,7 +56,7 @@ export function Schedules() {
                 </thead>
                 <tbody>
                   {data.schedules.map((schedule) => (
-                    <Row key={schedule.socket} schedule={schedule} act={act} />
+                    <Row key={schedule.socket} schedule={schedule} act={act} change={change} />
                   ))}
                 </tbody>
               </table>
@@ -77,12 +80,13 @@ export function Schedules() {
           )
         }
       </Shown>
+      {changing && <ScheduleDialog of={changing} close={() => setChanging(undefined)} />}
       {adding && <ScheduleDialog close={() => setAdding(false)} />}
     </section>
   );
 }
 
-function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<unknown>) => void }) {
+function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Promise<unknown>) => void; change: (socket: string) => void }) {
   const name = schedule.socket ?? "";
   // A tick's call is among the first since then. Of a quick schedule any recent one will do, and the question stays the same.
   const quick = !schedule.cron && Number(schedule.interval) < 60_000;
@@ -134,7 +138,7 @@ function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<un
           <span key={at} className={i ? "muted" : ""}>
             {i === 1 && <br />}
             <Time at={at} />
-            {i === 0 && <span className="muted"> in {lasting(Math.max(0, millis(at) - time))}</span>}
+            {i === 0 && <span className="muted"> in {age(millis(at) - time)}</span>}
           </span>
         ))}
         {!schedule.next?.length && <span className="muted">–</span>}
@@ -145,15 +149,20 @@ function Row({ schedule, act }: { schedule: ScheduleInfo; act: (work: Promise<un
       <td className="wide lines">
         {schedule.misfit ? (
           <Text className="bad">{schedule.misfit}</Text>
+        ) : schedule.skipped ? (
+          <>
+            {schedule.skipped}: <Text>{schedule.reason}</Text>
+          </>
         ) : (
-          schedule.skipped && (
-            <>
-              {schedule.skipped}: <Text>{schedule.reason}</Text>
-            </>
-          )
+          <span className="muted">none</span>
         )}
       </td>
       <td>
+        {schedule.cron && schedule.state !== "off" && (
+          <Act right="UPDATE_SOCKET" on={name} onClick={() => change(name)}>
+            Change…
+          </Act>
+        )}{" "}
         {schedule.state !== "off" && (
           <Act right="UPDATE_SOCKET" on={name} onClick={() => pause(schedule.state === "on")}>
             {schedule.state === "on" ? "Pause" : "Resume"}

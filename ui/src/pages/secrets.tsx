@@ -55,8 +55,8 @@ export function Secrets() {
               </table>
             </div>
           ) : (
-            <p className="muted">
-              None yet. A password that a function needs stands neither in its code nor in any log: <Command>{"flowcli add secret db < password.txt"}</Command>
+            <p className="muted card">
+              None yet. A secret keeps a password out of a function's code and out of logs: <Command>{"flowcli add secret db < password.txt"}</Command>
             </p>
           )
         }

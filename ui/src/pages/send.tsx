@@ -1,10 +1,12 @@
 import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
+import type { FlowSocket } from "../api/messages";
+import { Text } from "../look/text";
 import { Dialog, Problem } from "../look/parts";
 import { refresh } from "../live/live";
 
 /** SendDialog sends a call, with arguments that one may change before. They go as text, to the last digit. */
-export function SendDialog({ socket, data, close, sent }: { socket: string; data: string; close: () => void; sent: (id: string) => void }) {
+export function SendDialog({ socket, of, data, close, sent }: { socket: string; of: FlowSocket | undefined; data: string; close: () => void; sent: (id: string) => void }) {
   const [text, setText] = useState(data);
   const [error, setError] = useState<Refusal>();
   const [busy, setBusy] = useState(false);
@@ -24,9 +26,10 @@ export function SendDialog({ socket, data, close, sent }: { socket: string; data
         Arguments, as JSON: a list in their order, or an object by name
         <textarea rows={6} spellCheck={false} value={text} onChange={(event) => setText(event.target.value)} autoFocus />
       </label>
+      {of && <Text className="preview mono">{`${of.function}(${(of.arguments ?? []).join(", ")})`}</Text>}
       {error && <Problem error={error} />}
       <footer>
-        <button onClick={close}>Leave</button>
+        <button onClick={close}>Cancel</button>
         <button className="main" onClick={send} disabled={busy}>
           Send
         </button>

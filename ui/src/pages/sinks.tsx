@@ -56,7 +56,7 @@ function Sink({ sink }: { sink: ObjectJSON }) {
         <p className="headline bad">
           <Text>{error}</Text>{" "}
           <span className="muted">
-            for <Since at={failing} />
+            ·&nbsp;<Since at={failing} />
           </span>
         </p>
       )}

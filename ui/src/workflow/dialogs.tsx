@@ -29,7 +29,7 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
       </label>
       {error && <Problem error={error} />}
       <footer>
-        <button onClick={close}>Leave</button>
+        <button onClick={close}>Cancel</button>
         <button className="danger" onClick={() => answer(true)}>
           Refuse
         </button>
@@ -64,7 +64,7 @@ export function RerunDialog({ id, from, close }: { id: string; from: string; clo
       )}
       {error && <Problem error={error} />}
       <footer>
-        <button onClick={close}>Leave</button>
+        <button onClick={close}>Cancel</button>
         <button className="main" onClick={again}>
           Run again
         </button>

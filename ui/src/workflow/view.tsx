@@ -112,7 +112,7 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
   return (
     <>
       <tr className={call.error && own?.error ? "broken" : ""}>
-        <td className="part" style={{ paddingInlineStart: `${0.75 + 1.4 * depth}rem` }}>
+        <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * depth}rem)` }}>
           <span className="kind">{part.role || (part.kind === "run" ? "" : part.kind)}</span> {part.kind === "run" ? <Link to={href("/flow", { at: part.title.split(": ").at(-1) })}><Text>{part.title}</Text></Link> : <Text>{part.title}</Text>}
         </td>
         <td>{state ? <State of={state} /> : <span className="muted">not begun</span>}</td>
@@ -138,7 +138,7 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
       </tr>
       {members.filter((member) => member.error || member.state === "running").slice(0, 10).map((member) => (
         <tr key={member.id} className="member">
-          <td className="part" style={{ paddingInlineStart: `${0.75 + 1.4 * (depth + 1)}rem` }}>
+          <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }}>
             <span className="kind">{member.path}</span>
           </td>
           <td>

@@ -1,0 +1,29 @@
+import type { FlowSocket } from "../api/messages";
+import { useLive } from "../live/live";
+import { perSecond } from "../look/rate";
+import { Text } from "../look/text";
+import { Since } from "../look/time";
+import { href, Link } from "../place";
+
+/** Rates says whether the network keeps up: calls pile up while more are accepted than end. `oldest` is the socket where something has waited for the longest. */
+export function Rates({ oldest }: { oldest: FlowSocket | undefined }) {
+  const { data, error } = useLive("Objects/GetRates", {}, 1000);
+  if (error && !error.passing) return null; // the node is older, or the user may not see all sockets
+  const rate = (of: number | undefined): string => (of === undefined ? "…" : perSecond(of));
+  return (
+    <div className={error ? "tiles old" : "tiles"}>
+      <Link to={href("/calls")} title="Calls in a second, over the last ten">
+        Accepted <b>{rate(data?.accepted)}</b>
+      </Link>
+      <Link to={href("/calls", { state: "finished,failed,expired,cancelled" })} title="Calls in a second, over the last ten">
+        Ended <b>{rate(data?.ended)}</b>
+      </Link>
+      <Link to={href("/calls", { state: "running" })}>
+        Running <b>{data ? Number(data.running ?? 0).toLocaleString() : "…"}</b>
+      </Link>
+      <Link to={oldest?.oldest?.id ? href(`/calls/${oldest.oldest.id}`) : href("/calls", { state: "unfinished", order: "oldest" })}>
+        Longest wait <b>{oldest?.oldest?.since ? <><Since at={oldest.oldest.since} /> <small>at <Text>{oldest.name}</Text></small></> : "–"}</b>
+      </Link>
+    </div>
+  );
+}

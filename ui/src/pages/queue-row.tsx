@@ -1,0 +1,39 @@
+import type { FlowSocket } from "../api/messages";
+import { fullness, waitingAt } from "../flow/press";
+import { SocketLink } from "../look/call";
+import { size } from "../look/size";
+import { Text } from "../look/text";
+import { Since } from "../look/time";
+import { href, Link } from "../place";
+
+/** QueueRow is the mailbox of one socket: what waits there, against the bounds of its queue. */
+export function QueueRow({ socket }: { socket: FlowSocket }) {
+  const { binding, inputs, oldest, figures, maxLength, maxLengthBytes } = socket;
+  const waiting = waitingAt(socket);
+  const tone = fullness(socket) >= 1 ? "bad" : waiting ? "" : "muted";
+  return (
+    <tr>
+      <td className="wide">
+        <SocketLink name={socket.name} />
+        {socket.queueType !== "fanout" && binding && <Text className="muted">{` ← ${binding}`}</Text>}
+        {fullness(socket) >= 1 && <span className="badge bad">full</span>}
+        {inputs && (
+          <small className="warn gate">
+            gate: {inputs.map((input) => (input.waiting ? `${input.waiting} for “${input.argument}”` : `“${input.argument}” missing`)).join(", ")}
+            {oldest?.cause === "gate" && <> ·&nbsp;<Since at={oldest.since} /></>}
+          </small>
+        )}
+      </td>
+      <td className={`number ${tone}`} title={fullness(socket) > 1 ? "It can hold more for a while: what was already under way still arrives" : undefined}>
+        <Link className="plain" to={href("/calls", { socket: socket.name, state: "queued", order: "oldest" })}>
+          {figures ? waiting.toLocaleString() : "?"}
+          {maxLength && ` of ${Number(maxLength).toLocaleString()}`}
+        </Link>
+      </td>
+      <td className="number muted">
+        {!figures ? "?" : figures.queuedBytes || maxLengthBytes ? size(figures.queuedBytes) : "–"}
+        {maxLengthBytes && ` of ${size(maxLengthBytes)}`}
+      </td>
+    </tr>
+  );
+}
