@@ -315,7 +315,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 			wanted[a.builds.wantTried(d.Next).key] = true
 		}
 		if e.ready {
-			j.environment = e.environment
+			j.environment, j.warm = e.environment, e.warm
 			jobs[d.Deployment.Id] = j
 		}
 	}

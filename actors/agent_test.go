@@ -301,9 +301,10 @@ func TestNextCodeIsTriedBesideWhatServes(t *testing.T) {
 		next("c3")
 		w.until("it is built", time.Second/2, says("c3", "building"))
 		w.until("the trial works", 5*time.Second, says("c3", "ready"))
-		if alive, _ := w.workers[lead1].count(); alive != 1 {
-			t.Errorf("%d workers are left", alive)
-		}
+		w.until("no slot takes its worker, which ends", trialStays+time.Second, func() bool {
+			alive, _ := w.workers[lead1].count()
+			return alive == 1
+		})
 		w.partition.set(func() { w.partition.commit = "c3" })
 		w.place("c3", on(1))
 		w.until("it takes the place", 30*time.Second, func() bool {

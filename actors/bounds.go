@@ -42,6 +42,9 @@ type life struct {
 	calls atomic.Int64 // that it has ended
 	base  int64        // bytes of memory before its first call
 	used  func() (memory int64, cpu time.Duration)
+
+	ready     time.Time     // when it was
+	startTook time.Duration // until then
 }
 
 // gauge is what an owner knows of what its worker takes.

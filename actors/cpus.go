@@ -55,6 +55,7 @@ type claim struct {
 	state claimState
 
 	memory int64 // bytes that its worker may take; 0: no limit
+	beside int64 // bytes of the worker that starts beside it
 
 	given   time.Time // when it got its CPU
 	charged time.Time // up to when its time is on the clock

@@ -50,8 +50,9 @@ func environmentOf(o *messages.Object) environmentKey {
 type environment struct {
 	key         environmentKey
 	processor   *messages.Processor
-	own         bool // for a deployment of this node; otherwise in case one comes
-	tried       bool // a worker must have started with it
+	own         bool   // for a deployment of this node; otherwise in case one comes
+	tried       bool   // a worker must have started with it
+	warm        *early // the worker of its trial; nil: there is none
 	building    bool
 	ready       bool
 	failed      int    // times; it counts as failed until a build works
@@ -80,6 +81,7 @@ type (
 		builder     *builder
 		environment *environment
 		result      messages.Environment
+		tried       *early // the worker that has started with it; nil: none has
 		err         error
 	}
 	rebuild struct {
@@ -166,6 +168,9 @@ func (b *builder) start() {
 }
 
 func (b *builder) build(e *environment) {
+	if e.cancel != nil {
+		e.cancel() // the worker of an earlier trial
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	e.cancel, e.building = cancel, true
 	b.building++
@@ -181,14 +186,20 @@ func (b *builder) build(e *environment) {
 	}
 	tried := e.tried
 	b.system.run(func() {
-		defer cancel()
 		result, err := b.environments.Prepare(ctx, e.processor, progress)
 		result.Processor = e.key.processor
+		var worker *early
 		if err == nil && tried {
 			progress("starting a worker with it")
-			err = try(ctx, b.workers, result)
+			worker, err = try(ctx, b.workers, result)
 		}
-		b.system.tell(b.agent, &prepared{b, e, result, err})
+		if worker != nil { // here, since an agent that ends never hears of it
+			context.AfterFunc(ctx, worker.drop)
+			b.system.after(trialStays, worker.drop)
+		} else {
+			cancel()
+		}
+		b.system.tell(b.agent, &prepared{b, e, result, worker, err})
 	})
 }
 
@@ -201,7 +212,7 @@ func (b *builder) finish(m *prepared) {
 	b.building--
 	e.building = false
 	if m.err == nil {
-		e.ready, e.failed, e.environment = true, 0, m.result
+		e.ready, e.failed, e.environment, e.warm = true, 0, m.result, m.tried
 		return
 	}
 	e.ready = false

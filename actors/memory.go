@@ -39,6 +39,7 @@ func (p *cpus) reserved() (sum int64) {
 		if c.worker || c.state == claimBusy {
 			sum += c.memory
 		}
+		sum += c.beside
 	}
 	return sum
 }

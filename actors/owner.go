@@ -29,6 +29,7 @@ type owner struct {
 
 	generation uint64
 	worker     Worker
+	asked      time.Time // for the worker
 	cancel     context.CancelFunc
 	reaped     chan struct{} // closed when the worker's processes are gone
 	cause      cause         // why the worker is being ended
@@ -172,7 +173,7 @@ func (w *work) read() {
 
 func (o *owner) start(c actor.Context) {
 	o.generation = o.system.generation.Add(1)
-	o.reaped = make(chan struct{})
+	o.reaped, o.asked = make(chan struct{}), time.Now()
 	ctx, cancel := context.WithCancel(context.Background())
 	o.cancel = cancel
 	// The worker's goroutine must not touch the actor: it posts to it.
@@ -267,7 +268,7 @@ func (o *owner) events(c actor.Context, some []Event) {
 		switch e := e.(type) {
 		case Ready:
 			o.base, _ = o.worker.Used()
-			c.Send(o.slot, &ready{o.generation, o.worker.PID(), o.worker.Dir(), &life{base: o.base, used: o.worker.Used}})
+			c.Send(o.slot, &ready{o.generation, o.worker.PID(), o.worker.Dir(), &life{base: o.base, used: o.worker.Used, ready: time.Now(), startTook: time.Since(o.asked)}})
 		case Begun:
 			if len(o.fed) > 0 && o.fed[0].attempt() == (attempt{e.Call, e.Attempt}) {
 				o.fed[0].read()

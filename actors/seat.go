@@ -73,6 +73,7 @@ type job struct {
 	object      *messages.Processor
 	environment messages.Environment
 	key         environmentKey
+	warm        *early // the worker that this code was tried with, which one slot may take; nil: there is none
 	echo        bool
 	workflows   []*messages.Override // with echo: functions that answer with a workflow
 	proven      bool                 // a worker has run with it before

@@ -28,6 +28,9 @@ type slot struct {
 	recalling  uint64 // generation of the worker that is asked for what it has not begun; 0: none
 	settled    bool   // what is with the worker has begun, or is about to
 
+	successor  *early        // of a worker that is about to reach --max-calls; nil: there is none
+	startTakes time.Duration // the longest that a worker here needed to get ready
+
 	onCPU      bool // it has one, and has not said that nothing runs here
 	inLine     bool // for one
 	starved    bool // it got none for so long that its calls are left to other nodes
@@ -172,6 +175,7 @@ func (s *slot) Receive(c actor.Context) {
 		s.fall(c)
 	case *actor.Stopping:
 		s.disarm()
+		s.takeSuccessor().drop()
 		s.owner = nil // it ends with the slot: no other is to be hired
 	case *actor.Stopped:
 		s.close()
@@ -201,6 +205,7 @@ func (s *slot) begin(c actor.Context) {
 // fall settles what a slot held when its actor panicked.
 func (s *slot) fall(c actor.Context) {
 	s.disarm()
+	s.takeSuccessor().drop()
 	s.owner = nil // it ends with this incarnation
 	s.dirty = true
 	if s.runs() {
@@ -241,6 +246,7 @@ func (s *slot) swap(c actor.Context) {
 		return
 	}
 	s.job, s.next = s.next, nil
+	s.takeSuccessor().drop()
 	s.failures, s.measured, s.proven = 0, window{}, false
 	s.expect(c)
 	if s.owner != nil {
@@ -257,6 +263,7 @@ func (s *slot) hire(c actor.Context) {
 	first := s.proves() || s.keeps()
 	if rests := s.resting || s.job.spare || !s.cpus.spare(s.claim); s.job.echo || rests && !first && !s.onCPU {
 		s.resting = false
+		s.takeSuccessor().drop()
 		s.report(c, &slotStatus{ready: true})
 		s.grant(c)
 		s.feed(c)
@@ -273,7 +280,7 @@ func (s *slot) start(c actor.Context) {
 	s.resting, s.surplus = false, false
 	s.cpus.started(s.claim)
 	// The producer runs in the owner's goroutine when that starts again.
-	system, workers, env, processor, self := s.system, s.workers, s.job.environment, s.job.name, c.Self()
+	system, workers, env, processor, self := s.system, s.nextWorker(), s.job.environment, s.job.name, c.Self()
 	env.Sharing = s.job.sharing()
 	o := func() actor.Actor {
 		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self}
@@ -312,7 +319,7 @@ func (s *slot) ready(c actor.Context, m *ready) {
 		return
 	}
 	s.generation, s.failures, s.ending, s.proven = m.generation, 0, false, true
-	s.life, s.worn = m.life, false
+	s.life, s.worn, s.startTakes = m.life, false, max(s.startTakes, m.life.startTook)
 	s.cpus.ready(s.claim, m.pid)
 	s.report(c, &slotStatus{ready: true, pid: m.pid, dir: m.dir, life: m.life})
 	s.grant(c)

@@ -97,6 +97,9 @@ func (s *slot) feed(c actor.Context) {
 	if len(works) > 0 {
 		s.settled = false
 		c.Send(s.owner, &feed{s.generation, works, s.job.bounds})
+		if s.job.bounds.calls > 0 {
+			s.foresee()
+		}
 	}
 	if len(s.queue) > 1 {
 		s.watching.arm(s.system, c.Self(), s.slow(), &watch{})

@@ -20,6 +20,7 @@ func (s *slot) lost(c actor.Context, m *gone) {
 	}
 	started := s.generation == m.generation
 	s.generation, s.ending = 0, false
+	s.takeSuccessor().drop()
 	s.system.log.Info("worker has ended", "actor", c.Self().Id, "reason", m.exit.Reason)
 	message := m.exit.why()
 	switch {

@@ -7,39 +7,36 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// trialLimit is how long a module may take to be imported in a trial.
-const trialLimit = 2 * time.Minute
+const (
+	// trialLimit is how long a module may take to be imported in a trial.
+	trialLimit = 2 * time.Minute
+	// trialStays is how long the worker of a trial waits for the first slot that changes to its code.
+	// That slot needs no start then: calls go on, however slowly the module is imported.
+	trialStays = 15 * time.Second
+)
 
-// try starts a worker with an environment, beside the slots, and ends it as
-// soon as it has imported its module. It takes no call, so that new code which
-// does not start never costs a slot of the code that works.
-func try(ctx context.Context, workers Workers, env messages.Environment) error {
+// try starts a worker with an environment, beside the slots, and gives it once it has
+// imported its module. It takes no call yet, so that new code which does not start never
+// costs a slot of the code that works.
+func try(ctx context.Context, workers Workers, env messages.Environment) (*early, error) {
 	limited, cancel := context.WithTimeout(ctx, trialLimit)
 	defer cancel()
-	ready, exited := make(chan struct{}, 1), make(chan Exited, 1)
-	worker, err := workers.Start(limited, env, func(some ...Event) {
-		for _, e := range some {
-			switch e := e.(type) {
-			case Ready:
-				ready <- struct{}{}
-			case Exited:
-				exited <- e
-			}
-		}
-	})
-	if err != nil {
-		return err
+	e := startEarly(workers, env)
+	defer context.AfterFunc(limited, e.drop)()
+	if <-e.started; e.err != nil {
+		e.drop()
+		return nil, e.err
 	}
 	select {
-	case <-ready:
-	case e := <-exited:
-		return messages.Errorf(messages.Invalid, "start a worker of module", env.Module, "%s", e.why())
-	case <-limited.Done():
-		err = messages.Errorf(messages.Deadline, "start a worker of module", env.Module, "it was not imported within %v", trialLimit)
+	case <-e.ready:
+		return e, nil
+	case <-e.gone:
+		e.drop()
 	}
-	worker.Kill()
-	<-exited
-	return err
+	if limited.Err() != nil {
+		return nil, messages.Errorf(messages.Deadline, "start a worker of module", env.Module, "it was not imported within %v", trialLimit)
+	}
+	return nil, messages.Errorf(messages.Invalid, "start a worker of module", env.Module, "%s", e.exit.why())
 }
 
 // why is the reason of an end, with the last words.

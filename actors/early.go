@@ -1,0 +1,94 @@
+package actors
+
+import (
+	"context"
+	"sync"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// early is a worker that starts before a slot needs it, so that no call waits for its module
+// to be imported. It stands in for Workers: the first owner that asks gets this worker, with what
+// it has told so far. If it has ended by then, or was taken, the owner gets a new one.
+type early struct {
+	workers Workers
+	end     context.CancelFunc // kills it, whoever has it
+	started chan struct{}      // closed when worker or err is set
+	worker  Worker
+	err     error
+	ready   chan struct{} // closed when its module is imported
+	gone    chan struct{} // closed when exit is set
+	exit    Exited
+
+	mu     sync.Mutex
+	told   []Event        // until it is taken
+	events func(...Event) // of its owner; nil: it has none
+	closed bool           // nobody may take it any more
+}
+
+// startEarly starts a worker without waiting for it.
+func startEarly(workers Workers, env messages.Environment) *early {
+	ctx, cancel := context.WithCancel(context.Background())
+	e := &early{workers: workers, end: cancel, started: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
+	go func() {
+		defer close(e.started)
+		if e.worker, e.err = workers.Start(ctx, env, e.hear); e.err == nil {
+			context.AfterFunc(ctx, e.worker.Kill)
+		}
+	}()
+	return e
+}
+
+func (e *early) hear(some ...Event) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.events != nil {
+		e.events(some...)
+		return
+	}
+	e.told = append(e.told, some...)
+	for _, event := range some {
+		switch event := event.(type) {
+		case Ready:
+			close(e.ready)
+		case Exited:
+			e.exit, e.closed = event, true
+			close(e.gone)
+		}
+	}
+}
+
+// Start hands the worker over, or starts another.
+func (e *early) Start(ctx context.Context, env messages.Environment, events func(...Event)) (Worker, error) {
+	if <-e.started; e.err == nil && e.handOver(events) {
+		context.AfterFunc(ctx, e.end)
+		return e.worker, nil
+	}
+	e.drop()
+	return e.workers.Start(ctx, env, events)
+}
+
+func (e *early) handOver(events func(...Event)) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed {
+		return false
+	}
+	e.closed, e.events = true, events
+	if len(e.told) > 0 {
+		events(e.told...)
+	}
+	return true
+}
+
+// drop ends the worker, unless an owner has it. There may be none: e may be nil.
+func (e *early) drop() {
+	if e == nil {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed = true; e.events == nil {
+		e.end()
+	}
+}
