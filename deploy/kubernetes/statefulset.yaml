@@ -15,6 +15,7 @@ spec:
       labels: {app: flow}
     spec:
       terminationGracePeriodSeconds: 90
+      enableServiceLinks: false # the variables for the service flow-api would look like settings of the node
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -42,9 +43,15 @@ spec:
             - {name: gossip-udp, containerPort: 7462, protocol: UDP}
           resources:
             requests: {cpu: "2", memory: 1Gi}
+          startupProbe: # it serves when it has read its logs
+            httpGet: {path: /healthz, port: api, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 180
           livenessProbe:
             httpGet: {path: /healthz, port: api, scheme: HTTPS}
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: api, scheme: HTTPS}
