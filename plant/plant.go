@@ -25,6 +25,7 @@ const (
 	LogCutTooFar     Bug = "log-cut-too-far"    // the log is cut up to the snapshot, past the entry that the state stands at
 	LeapBelieved     Bug = "leap-believed"      // a log takes the time of a clock that is wrong for a moment
 	WentBack         Bug = "went-back"          // a node votes whose disk has gone back to an earlier state
+	HeardNotKept     Bug = "heard-not-kept"     // what a node has heard of the others' logs is not on its disk
 	StandsUnasked    Bug = "stands-unasked"     // a follower that does not reach its leader has itself elected, though others do
 	StatesAsRead     Bug = "states-as-read"     // a restore stops at the states as a backup has read them
 	ShorterCopy      Bug = "shorter-copy"       // what is left of a group goes on from the copy that goes less far

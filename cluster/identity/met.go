@@ -106,7 +106,7 @@ func (m *Met) Save() error {
 }
 
 func (m *Met) save() error {
-	if !m.unsaved {
+	if !m.unsaved || plant.On(plant.HeardNotKept) {
 		return nil
 	}
 	b, err := json.Marshal(m.last)

@@ -137,6 +137,7 @@ func mutations() []mutation {
 		{bug: plant.SharedAnswer, pkg: "raftstore", test: "TestManyCallersShareEntriesAndGetTheirOwnResults", story: true},
 		{bug: plant.LogCutTooFar, pkg: "raftstore", test: "TestEntryThatTheStateStandsAtIsKept", story: true},
 		{bug: plant.ForgetVote, pkg: "raftstore", test: "TestVoteIsOneWrite", story: true},
+		{bug: plant.HeardNotKept, pkg: "cluster/identity", test: "TestANodeWhoseLogsWentBackIsSeen", story: true},
 		{bug: plant.StandsUnasked, pkg: "raftstore", test: "TestOneCutLinkDeposesNobody", story: true},
 		{bug: plant.StatesAsRead, pkg: "archive", test: "TestGroupsCopiedAtDifferentMomentsFit", story: true},
 		{bug: plant.ShorterCopy, pkg: "archive/restore", test: "TestTheCopyThatGoesFurthestCounts", story: true},
