@@ -44,6 +44,7 @@ package messages
 //	   closing: partitions are told of no credentials in clear, and a closed network cuts the log that has some
 //	   loops: an answer in the last place of a workflow that was an answer takes its place, and cycles are refused
 //	   long lists: workflows join and split large lists in pieces, and so up to the size of any value
+//	   forced: a processor may keep all CPUs of a node
 const FeatureLevel = 7
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -64,6 +65,9 @@ const LevelWorkflows = 2
 // LevelLent is the level from which on nodes lend the CPUs of idle slots: the model
 // places slots for all processors, and partitions count how many hold calls.
 const LevelLent = 2
+
+// LevelForcedMin is the level from which on a processor may keep all CPUs of a node.
+const LevelForcedMin = 7
 
 // LevelRetryAfter is the level from which on a failed attempt says when the next is due.
 const LevelRetryAfter = 2

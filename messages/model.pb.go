@@ -821,6 +821,7 @@ type Processor struct {
 	Prefer           string                 `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`                                       // name of the node that gets its slots first; empty: none
 	Privileges       []string               `protobuf:"bytes,110,rep,name=privileges,proto3" json:"privileges,omitempty"`                               // of its functions, as a user's; none: they may run what its owner may run
 	SecretFiles      []string               `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`          // secrets that its workers have as files, each with its path in a variable: VARIABLE=NAME
+	ForceMin         bool                   `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`                  // min_slots may take all CPUs of a node, and leave other processors none
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1238,6 +1239,13 @@ func (x *Processor) GetSecretFiles() []string {
 		return x.SecretFiles
 	}
 	return nil
+}
+
+func (x *Processor) GetForceMin() bool {
+	if x != nil {
+		return x.ForceMin
+	}
+	return false
 }
 
 // Code is what a processor runs, and what its environment is made of.
@@ -3668,7 +3676,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xa2\x0f\n" +
+	"\"\xc6\x0f\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -3731,7 +3739,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"privileges\x18n \x03(\tB\x04\x98\xb5\x18\x01R\n" +
 	"privileges\x12'\n" +
-	"\fsecret_files\x18o \x03(\tB\x04\x98\xb5\x18\x01R\vsecretFilesB\t\n" +
+	"\fsecret_files\x18o \x03(\tB\x04\x98\xb5\x18\x01R\vsecretFiles\x12\"\n" +
+	"\tforce_min\x18\x82\x01 \x01(\bB\x04\x98\xb5\x18\x01R\bforceMinB\t\n" +
 	"\a_weightB\a\n" +
 	"\x05_idle\"\xfb\x01\n" +
 	"\x04Code\x12\x18\n" +

@@ -20,3 +20,28 @@ func TestSlotsForSmallCallsFit(t *testing.T) {
 		t.Errorf("with a CPU for each call it has %d slots", slots)
 	}
 }
+
+func TestMinTakesAllCPUsOnlyIfForced(t *testing.T) {
+	w := twoNodes(t, messages.LevelForcedMin-1)
+	for _, node := range []*messages.NodeUp{nodeWith("a", 3, 4), nodeWith("b", 2, 4)} {
+		node.Node.FeatureLevel = messages.LevelForcedMin
+		w.do(node)
+	}
+	keep := func(slots int32, fields ...string) *messages.Update {
+		return &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: append(fields, "processor.concurrency", "processor.min_slots"),
+			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Concurrency: slots, MinSlots: slots, ForceMin: true}}}}
+	}
+	const force = "processor.force_min"
+	w.refused(keep(8, force), messages.Unavailable, "needs level")
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelForcedMin})
+	w.refused(keep(8), messages.Exhausted, "6 are left")
+	w.refused(keep(9, force), messages.Exhausted, "8 are left")
+	w.do(keep(8, force))
+	for _, node := range []string{"a", "b"} {
+		if kept := w.get(messages.Kind_KIND_DEPLOYMENT, "p@"+node).GetDeployment().Kept; kept != 4 {
+			t.Errorf("it keeps %d of the 4 CPUs of %s", kept, node)
+		}
+	}
+	w.refused(&messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{force},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{}}}}, messages.Exhausted, "6 are left")
+}

@@ -183,7 +183,13 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 				return refusal
 			}
 		}
-		if slices.Contains(m.Fields, "processor.min_slots") || slices.Contains(m.Fields, "processor.call_cpus") {
+		forces := slices.Contains(m.Fields, "processor.force_min")
+		if forces {
+			if refusal := KnowsForcedMin(c, op, o.Name); refusal != nil {
+				return refusal
+			}
+		}
+		if forces || slices.Contains(m.Fields, "processor.min_slots") || slices.Contains(m.Fields, "processor.call_cpus") {
 			if refusal := c.checkKept(op, o); refusal != nil {
 				return refusal
 			}

@@ -60,6 +60,7 @@ var sections = []section{
 		{name: "privileges", field: "processor.privileges", form: asList, grants: true, stays: true},
 		{name: "concurrency", field: "processor.concurrency", form: asNumber, usual: "1"},
 		{name: "min", field: "processor.min_slots", form: asNumber, usual: "0"},
+		{name: "force_min", field: "processor.force_min", form: asBoolean, usual: "false"},
 		{name: "weight", field: "processor.weight", form: asNumber},
 		{name: "call_cpus", field: "processor.call_cpus", form: asCPUs, usual: "1"},
 		{name: "idle", field: "processor.idle", form: asMillis},

@@ -19,11 +19,17 @@ func (o *Service) refuseLater(ctx context.Context, command proto.Message) error 
 			WithHint("the program that asks is newer: start the nodes with its version, too")
 	}
 	needs, secrets := laterFields(command)
-	placing := placesLater(command)
-	if !needs && !secrets && !placing {
+	placing := adds(command, func(p *messages.Processor) bool { return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != "" })
+	forces := adds(command, (*messages.Processor).GetForceMin)
+	if !needs && !secrets && !placing && !forces {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if forces {
+			if refusal := model.KnowsForcedMin(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
 		if placing {
 			if refusal := model.KnowsSchedulers(view, "add processor", ""); refusal != nil {
 				return refusal
@@ -58,14 +64,13 @@ func laterFields(command proto.Message) (needs, secrets bool) {
 	return needs, secrets
 }
 
-// placesLater says whether a command adds a processor with a scheduler, a strategy or a preferred node.
-func placesLater(command proto.Message) bool {
+// adds says whether a command adds such a processor.
+func adds(command proto.Message, such func(*messages.Processor) bool) bool {
 	switch m := command.(type) {
 	case *messages.Create:
-		p := m.GetObject().GetProcessor()
-		return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != ""
+		return such(m.GetObject().GetProcessor())
 	case *messages.ApplyChanges:
-		return slices.ContainsFunc(m.GetChanges(), func(one *messages.ModelChange) bool { return placesLater(one.GetCreate()) })
+		return slices.ContainsFunc(m.GetChanges(), func(one *messages.ModelChange) bool { return adds(one.GetCreate(), such) })
 	}
 	return false
 }

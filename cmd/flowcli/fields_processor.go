@@ -10,6 +10,7 @@ var processorFields = []field{
 	{path: "processor.strategy", long: "strategy", form: asChoice, choices: append([]string{"none"}, strategies...), usage: "how its slots are spread over nodes; none: as its scheduler says"},
 	{path: "processor.concurrency", long: "concurrency", form: asWhole, usage: "the most calls at the same time; -w, and -c with a number, are the same (default 1)"},
 	{path: "processor.min_slots", long: "min", form: asWhole, usage: "of them, those that keep a CPU and a worker, whether calls come or not (default 0)"},
+	{path: "processor.force_min", long: "force-min", form: asSwitch, usage: "--min may take all CPUs of a node, so that other processors get none there"},
 	{path: "processor.weight", long: "weight", form: asWhole, usage: "share of the CPUs while others want them too, 0 to 100; 0: only what nobody else wants (default 10)"},
 	{path: "processor.call_cpus", long: "call-cpus", form: asCPUs, usage: "CPUs that a call takes: 0.05 for one that mostly waits for others, 4 for one with four busy threads (default 1)"},
 	{path: "processor.idle", long: "idle", form: asSeconds, usage: "how long a worker stays that nobody uses; a bare number is seconds; 0: for ever (default 10m)"},

@@ -663,6 +663,7 @@ export interface Processor {
   prefer?: string;
   privileges?: string[];
   secretFiles?: string[];
+  forceMin?: boolean;
 }
 
 export interface Code {
