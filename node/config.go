@@ -29,7 +29,7 @@ import (
 type Config struct {
 	Data      string   // data directory; empty: one below the user's data directory
 	Port      int      // base port: API, +1 peers, +2 gossip; 0: the first free of 7460, 7470, …
-	Bind      string   // address to listen on; default 127.0.0.1
+	Bind      string   // address to listen on; default 127.0.0.1, or with an invite the one that leads to its network
 	Advertise string   // address that others use; default: Bind, or if that is all addresses, one of the machine's own
 	Join      []string // gossip addresses of members
 	// Partitions of the network, if this node founds it; 0: 2. They stay as many.
@@ -82,7 +82,7 @@ const maxCPUs = 4096
 // defaults fills in what was left out, and checks the rest.
 func (c Config) defaults() (Config, error) {
 	if c.Bind == "" {
-		c.Bind = "127.0.0.1"
+		c.Bind = c.usualBind(routedFrom)
 	}
 	if c.Advertise == "" {
 		c.Advertise = reachedBy(c.Bind, net.InterfaceAddrs)

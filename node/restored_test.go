@@ -18,6 +18,7 @@ func TestARestoredNetworkHasItsSecretWhenOthersLook(t *testing.T) {
 	}{
 		{"restored", Config{}, identity.Identity{Network: "n", Closing: true}, true},
 		{"restored, and to be open", Config{Access: model.Open}, identity.Identity{Network: "n", Closing: true}, false},
+		{"restored, with the invite of before", Config{Join: []string{"flow1abc"}}, identity.Identity{Network: "n", Closing: true}, true},
 		{"open", Config{}, identity.Identity{Network: "n"}, false},
 		{"new", Config{}, identity.Identity{Closing: true}, false},
 	} {

@@ -105,9 +105,9 @@ func (c Config) makeSecret(data, network, runtime string) error {
 }
 
 // makeRestored gives a closed network that was restored another secret at the same moment, or that of the nodes which are
-// here already to join it.
+// here already to join it. An invite among its flags is to the network of before.
 func (c Config) makeRestored(data string, who identity.Identity, runtime string) error {
-	if !who.Closing || who.Network == "" || c.Access == model.Open || c.Secret != "" || c.invite() != "" {
+	if !who.Closing || who.Network == "" || c.Access == model.Open || c.Secret != "" {
 		return nil
 	}
 	live, err := discovery.Live(runtime)

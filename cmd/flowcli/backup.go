@@ -152,7 +152,11 @@ func writeWhole(name string, write func(io.Writer) error, header func() (archive
 	}
 	f, err := os.CreateTemp(dir, ".backup-*")
 	if err != nil {
-		return "", messages.Errorf(messages.Invalid, op, name, "%v", errors.Unwrap(err)).WithHint("name a file in a directory that is there")
+		hint := "name a file in a directory that is there"
+		if errors.Is(err, os.ErrPermission) {
+			hint = "name a file in a directory that this user may write, or: flowcli backup - > FILE"
+		}
+		return "", messages.Errorf(messages.Invalid, op, name, "%v", errors.Unwrap(err)).WithHint("%s", hint)
 	}
 	defer os.Remove(f.Name()) // nothing is there when it was renamed
 	defer f.Close()

@@ -10,12 +10,12 @@ import (
 
 // needed are the programs of this machine that workers and repositories want.
 var needed = []struct {
-	name, says, without, todo string // says: what its version begins with, since another program may have its name
-	how                       health
+	check, name, says, without, todo string // says: what its version begins with, since another program may have its name
+	how                              health
 }{
-	{"git", "git ", "repositories on this machine and by ssh cannot be read", "install git", wrong},
-	{"python3", "Python ", "functions in Python do not run", "install Python 3.8 or later, with venv", wrong},
-	{"node", "v", "functions in Node.js do not run here", "install Node.js 18 or later, if you want them", fine},
+	{"git", "git", "git ", "repositories on this machine and by ssh cannot be read", "install git", wrong},
+	{"python3", "python3", "Python ", "functions in Python do not run", "install Python 3.8 or later, with venv", wrong},
+	{"Node.js", "node", "v", "functions in Node.js do not run here", "install Node.js 18 or later, if you want them", fine},
 }
 
 // examineMachine looks at what this machine has for workers.
@@ -24,10 +24,10 @@ func examineMachine() (findings []finding) {
 		out, err := exec.Command(p.name, "--version").Output()
 		version := strings.TrimSpace(string(out))
 		if err != nil || !strings.HasPrefix(version, p.says) {
-			findings = append(findings, finding{p.name, p.how, "it is not here: " + p.without, p.todo})
+			findings = append(findings, finding{p.check, p.how, "it is not here: " + p.without, p.todo})
 			continue
 		}
-		findings = append(findings, finding{p.name, fine, version, ""})
+		findings = append(findings, finding{p.check, fine, version, ""})
 	}
 	if err := exec.Command("python3", "-c", "import venv, ensurepip").Run(); err != nil && findings[1].state == fine {
 		findings[1] = finding{"python3", soonWrong, findings[1].is + ", without venv or pip", "functions that need packages do not run: install python3-venv"}

@@ -76,6 +76,9 @@ func examineNode(o *messages.Object) (findings []finding) {
 	case o.Status == "up" && o.Message != "":
 		add(wrong, o.Message, "")
 	}
+	if !o.Enabled {
+		add(soonWrong, "it is drained, and gets no work", "when it is to work again: flowcli node undrain "+o.Name)
+	}
 	if used := ratio(n.Diskusage, n.Disksize); used > fullDisk {
 		add(soonWrong, fmt.Sprintf("its disk is %.0f %% full", 100*used), "make room, or keep fewer ended calls: flowcli update network --keep-calls")
 	}

@@ -15,7 +15,7 @@ func said(findings []finding) string {
 		if f.state != fine {
 			all = append(all, f.what+" "+f.state.String()+": "+f.is)
 		}
-		if (f.state == fine) != (f.todo == "") && f.what != "node" && f.is != "a defect" {
+		if (f.state == fine) != (f.todo == "") && f.what != "Node.js" && f.is != "a defect" {
 			all = append(all, f.what+" has nothing to do")
 		}
 	}
@@ -29,7 +29,7 @@ func TestDoctorFindsWhatIsWrong(t *testing.T) {
 		if change != nil {
 			change(n)
 		}
-		return &messages.Object{Name: name, Status: status, Spec: &messages.Object_Node{Node: n}}
+		return &messages.Object{Name: name, Status: status, Enabled: true, Spec: &messages.Object_Node{Node: n}}
 	}
 	good := func(change func(*messages.NetworkInfo)) *messages.NetworkInfo {
 		info := &messages.NetworkInfo{SeenBy: "a", LossesTolerated: 1, BackupAt: now.UnixMicro(), Nodes: []*messages.Object{node("a", "up", nil), node("b", "up", nil), node("c", "up", nil)}}
@@ -54,6 +54,7 @@ func TestDoctorFindsWhatIsWrong(t *testing.T) {
 		{func(i *messages.NetworkInfo) {
 			i.Nodes[1] = node("b", "up", func(n *messages.Node) { n.Version = "v2" })
 		}, "versions look: 2, and feature level 0"},
+		{func(i *messages.NetworkInfo) { i.Nodes[1].Enabled = false }, "node b look: it is drained, and gets no work"},
 		{func(i *messages.NetworkInfo) { i.BackupAt = 0 }, "backup look: there is none"},
 		{func(i *messages.NetworkInfo) { i.BackupAt = now.Add(-10 * 24 * time.Hour).UnixMicro() }, "backup look: 240h0m0s old"},
 		{func(i *messages.NetworkInfo) { i.Paused = true }, "network wrong: it is paused: nothing runs"},

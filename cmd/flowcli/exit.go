@@ -93,6 +93,9 @@ func (c *cli) fail(err error) int {
 	if c.tokenFrom != "" && errors.Is(err, messages.Denied) && strings.Contains(reason, "the token") {
 		reason += "; it comes from " + c.tokenFrom
 	}
+	if strings.Contains(reason, "certificate signed by unknown authority") { // the words of crypto/x509
+		hint = "a node runs there, and its authority is not one that you trust, as after a rotation or a restore: flowcli login ADDRESS --authority FILE, with authority.pem of its data directory"
+	}
 	fmt.Fprintf(c.err, "%s %s\n", c.paint(c.err, red, "Error:"), reason)
 	if hint != "" {
 		fmt.Fprintf(c.err, "%s %s\n", c.paint(c.err, bold, "Hint:"), hint)

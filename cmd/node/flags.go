@@ -68,7 +68,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.SortFlags = false
 	f.StringVar(&c.Data, "data", "", "data `directory` (default: one below the user's data directory)")
 	f.IntVar(&c.Port, "port", 0, "base `port`: API, +1 peers, +2 gossip (default: the first free of 7460, 7470, …)")
-	f.StringVar(&c.Bind, "bind", "127.0.0.1", "`address` to listen on")
+	f.StringVar(&c.Bind, "bind", "127.0.0.1", "`address` to listen on; a node that is invited by another machine takes the one that leads there")
 	f.StringVar(&c.Advertise, "advertise", "", "`address` that others reach this node by (default: --bind, or an address of this machine if that is 0.0.0.0)")
 	f.StringSliceVar(&c.Join, "join", nil, "gossip addresses of members, `host:port,…` (their base port + 2), or what \"flowcli node invite\" printed")
 	f.IntVar(&c.Expect, "expect", 0, "with --join: found a network once `N` nodes are there and none has one")

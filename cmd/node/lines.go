@@ -4,8 +4,12 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 )
+
+// speaker is the name before what a node says. It has no spaces.
+var speaker = regexp.MustCompile(`^node (\S+): `)
 
 // lines turns what the node says into lines of a log in JSON.
 type lines struct{ to *slog.Logger }
@@ -14,7 +18,11 @@ func newLines(w io.Writer) lines { return lines{slog.New(slog.NewJSONHandler(w, 
 
 func (l lines) Write(b []byte) (int, error) {
 	for line := range strings.Lines(string(b)) {
-		l.to.Info(strings.TrimSuffix(line, "\n"))
+		var fields []any
+		if name := speaker.FindStringSubmatch(line); name != nil {
+			fields = []any{"node", name[1]}
+		}
+		l.to.Info(strings.TrimSuffix(line, "\n"), fields...)
 	}
 	return len(b), nil
 }

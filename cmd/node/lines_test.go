@@ -31,7 +31,7 @@ func TestEveryLineIsJSON(t *testing.T) {
 		t.Errorf("its first line goes to %T", o.config.Announce)
 	}
 	var said strings.Builder
-	if _, err := newLines(&said).Write([]byte("node a: stopped\n")); err != nil || !strings.Contains(said.String(), `"msg":"node a: stopped"}`) {
+	if _, err := newLines(&said).Write([]byte("node a: stopped\n")); err != nil || !strings.Contains(said.String(), `"msg":"node a: stopped","node":"a"}`) {
 		t.Errorf("said %q, %v", said.String(), err)
 	}
 }

@@ -63,6 +63,9 @@ func run(args []string) int {
 	for _, wrong := range o.unknown {
 		o.config.Logger.Warn(wrong)
 	}
+	if o.settings.from["bind"] == "" {
+		o.config.Bind = "" // the node chooses
+	}
 	o.config.Announce = notifying(cmp.Or[io.Writer](o.config.Announce, os.Stdout))
 	collectLess()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)

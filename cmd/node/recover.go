@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -55,7 +56,7 @@ func recoverData(args []string, env func(string) (string, bool)) int {
 
 func tellRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
 	t := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "GROUP\tFROM\tLAST ENTRY\tOF\tVOTERS HERE\tMAY BE MISSING")
+	fmt.Fprintln(t, "GROUP\tFROM\tLAST ENTRY\tWRITTEN\tVOTERS HERE\tMAY BE MISSING")
 	for _, g := range r.Groups {
 		missing := "nothing"
 		if !g.Whole() {
@@ -73,7 +74,7 @@ func tellRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
 	}
 	fmt.Fprintln(to, callsText(r.Calls))
 	if r.Before == "" {
-		fmt.Fprintf(to, "nothing was changed; to go on from this: %s recover --data %s … --yes\n", program(), o.Dir)
+		fmt.Fprintf(to, "nothing was changed; to go on from this: %s recover --data %s --yes\n", program(), strings.Join(append([]string{o.Dir}, o.With...), " --with "))
 		return
 	}
 	fmt.Fprintf(to, "%s is a network of one node now, and what it was is in %s\nstart it with `%s --data %s`, and the flags that the node had: what waits runs at once\n", o.Dir, r.Before, program(), o.Dir)

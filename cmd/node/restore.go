@@ -19,7 +19,7 @@ const restoreHelp = `flow-node restore makes the data directory of a node from a
   flow-node restore BACKUPS --data DIR   the latest of a directory, with the log that "flowcli backup --follow" kept
   flow-node restore BACKUPS --data DIR --at '2026-12-20 03:00'      as it was then
   flow-node --data DIR                   starts a network that goes on from there, paused
-  flowcli network resume            lets it go on
+  flowcli network resume                 lets it go on
 
 It is a network of its own, with this node alone; others join it with empty data
 directories. Nothing runs before it is resumed, since the network of before may
@@ -83,7 +83,7 @@ func parseCommand(name, help string, f *pflag.FlagSet, args []string, env func(s
 	default:
 		return 0, false
 	}
-	fmt.Fprintf(os.Stderr, "node %s: %v\nrun `node %[1]s --help` for how it is used\n", name, err)
+	fmt.Fprintf(os.Stderr, "node %s: %v\nrun `%s %[1]s --help` for how it is used\n", name, err, program())
 	return 2, true
 }
 

@@ -123,7 +123,7 @@ func TestRunbookOfCertificates(t *testing.T) {
 	typeIn(t, w, "flowcli add user ann --role viewer -p only-for-this-test")
 	login := "echo only-for-this-test | " + runbook(t, "trouble.md#Certificates", "10.0.0.1:7460", n.Address(), "authority.pem", filepath.Join(n.Data, "authority.pem"))[0]
 	list := "flowcli --api https://" + n.Address() + " ls queues"
-	hasWords(t, typeAll(t, w, []string{login, "XDG_CONFIG_HOME=" + t.TempDir() + " flowcli network rotate", "! " + list}), "certificate")
+	hasWords(t, typeAll(t, w, []string{login, "XDG_CONFIG_HOME=" + t.TempDir() + " flowcli network rotate", "! " + list}), "--authority FILE")
 	typeIn(t, w, login)
 	typeIn(t, w, list)
 }
