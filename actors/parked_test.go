@@ -55,3 +55,16 @@ func TestSlotsWithoutWorkersDoNotProveCode(t *testing.T) {
 		w.until("it has failed", 10*time.Second, reports(w, "failed", 0))
 	})
 }
+
+func TestASlotThatIsKeptFromNowOnGetsAWorker(t *testing.T) {
+	inWorld(t, 1, 1, func(_ *testing.T, w *world) {
+		workers := w.workers[lead1]
+		w.place("c1", on(1))
+		w.until("a worker starts", time.Second, workers.areAlive(1))
+		w.until("it ends unused", 2*usualIdle, workers.areAlive(0))
+		kept := w.deployment(lead1, 1)
+		kept.GetDeployment().Kept = 1
+		w.agents[lead1].Assign(Assignments{Assignments: []Assignment{{Processor: w.processor("c1"), Deployment: kept}}})
+		w.until("another starts without a call", time.Second, workers.areAlive(1))
+	})
+}

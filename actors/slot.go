@@ -232,6 +232,9 @@ func (s *slot) assign(c actor.Context, m *assign) {
 		s.job, s.next = m.job, nil
 		s.expect(c)
 		s.keep(c)
+		if s.keeps() && s.owner == nil && !s.job.echo {
+			s.start(c) // it had come to rest before it was told to keep a worker
+		}
 		s.grant(c)
 	default:
 		s.next = m.job

@@ -139,7 +139,7 @@ func (s *slot) passOn(c actor.Context) {
 func (s *slot) endWorker(c actor.Context) {
 	switch {
 	case s.owner == nil || s.dismissing:
-	case s.onCPU || s.fed > 0 || s.stopping || s.cpus.isBusy(s.claim):
+	case s.onCPU || s.fed > 0 || s.stopping || s.keeps() || s.cpus.isBusy(s.claim):
 		s.cpus.stays(s.claim) // it works again
 	case s.proves():
 		// Its successor would start at once and end another slot's first worker, and so on for ever.
