@@ -50,7 +50,7 @@ func (s *System) Crashes() uint64 { return s.crashes.Load() }
 // NewSystem makes the actor system of a node. Call Stop when its agent and
 // partitions have been stopped.
 func NewSystem(node messages.NodeID, link Link, log *slog.Logger) *System {
-	s := &System{node: node, link: link, log: log.With("node", node), alarms: map[*alarm]struct{}{}, mailboxes: pool.New(0)}
+	s := &System{node: node, link: link, log: log.With("node_id", node), alarms: map[*alarm]struct{}{}, mailboxes: pool.New(0)}
 	s.history.since = time.Now().UnixMicro()
 	s.strategies = newStrategies(s)
 	fewerMaps()
