@@ -102,6 +102,8 @@ func lacksCPU(now *messages.NodeSlots, processor string, id messages.CallID, lea
 			if slot.ProcessorId == processor && !leased {
 				return "" // it waits for its turn there
 			}
+		case slot.Cpus > 0: // it keeps them with --min
+			has[slot.Processor]++
 		case slot.State != "waiting" || slot.ProcessorId != processor || leased && slot.Call != id.String():
 		case waits == nil || slot.Place < waits.Place:
 			waits = slot

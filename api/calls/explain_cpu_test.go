@@ -24,6 +24,8 @@ func TestWhoHasTheCPUIsNamed(t *testing.T) {
 		{"handed back, and third", []*messages.SlotInfo{slot("a", "busy", 0), slot("p", "waiting", 3)}, messages.NewCallID("two", 1, 0), false,
 			"no CPU is free on node n: a has 1; 2 are before it in line"},
 		{"behind calls of its own processor", []*messages.SlotInfo{slot("p", "busy", 0), slot("p", "waiting", 1)}, id, false, ""},
+		{"kept, and not in use", []*messages.SlotInfo{{Processor: "a", State: "idle", Cpus: 1000}, slot("p", "waiting", 1)}, id, true,
+			"no CPU is free on node n: a has 1; it is next in line"},
 		{"nobody waits", []*messages.SlotInfo{slot("p", "parked", 0)}, id, false, ""},
 	} {
 		if got := lacksCPU(&messages.NodeSlots{Node: "n", Slots: test.slots}, "p", test.id, test.leased); got != test.want {

@@ -123,7 +123,7 @@ func (s *standing) roomOn(nodes []*messages.NodeSlots) (r room) {
 		}
 		r.free += 1000 * int(node.Cpus)
 		for _, slot := range node.Slots {
-			if slot.State != "busy" {
+			if slot.State != "busy" && slot.Processor == s.processor.Name { // what others keep with --min is not free
 				continue
 			}
 			r.free -= int(slot.Cpus)
