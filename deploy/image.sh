@@ -14,7 +14,7 @@ export SOURCE_DATE_EPOCH
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
-mmdebstrap --variant=apt --include="passwd $packages ${PACKAGES:-}" --aptopt='Acquire::Check-Valid-Until "false"' \
+mmdebstrap --variant=apt --skip=cleanup/run --include="passwd $packages ${PACKAGES:-}" --aptopt='Acquire::Check-Valid-Until "false"' \
 	--dpkgopt='path-exclude=/usr/share/man/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
 	--customize-hook="chroot \"\$1\" useradd $(said ' && useradd' | tr -d '\\')" \
 	--customize-hook='chroot "$1" install -d -o flow -g flow -m 700 /var/lib/flow /run/flow' \
