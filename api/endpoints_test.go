@@ -38,7 +38,7 @@ func TestEndpointsOfAClosedNetworkTellStrangersNothing(t *testing.T) {
 			request.Header.Set("Authorization", "Bearer "+tokenOf(c.user))
 		}
 		status, _, text := s.Send(request)
-		if status != c.status || status != 200 && strings.Contains(text, "do_something") {
+		if status != c.status || status != 200 && strings.Contains(text, "do_something") || strings.Contains(text, "socket sample.") != (status == 403) {
 			t.Errorf("%s %s by %q: %d %s, want %d", c.method, c.path, c.user, status, text, c.status)
 		}
 	}

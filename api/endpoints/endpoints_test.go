@@ -93,6 +93,10 @@ func TestFunctionsHavePathsOfTheirOwn(t *testing.T) {
 			t.Fatalf("at its place is %d %s", status, said)
 		}
 	}
+	_, _, held := send("POST", "/orders/hold", "", ``, "Prefer", "respond-async")
+	if status, said, header := send("GET", held.Get("Location"), "", ""); status != http.StatusAccepted || header.Get("Retry-After") == "" {
+		t.Errorf("at the place of a call that has not ended is %d %s", status, said)
+	}
 	// As a stream of events: a browser reads the place of a result, and is told when there is no more.
 	for _, c := range []struct{ method, path, body, says string }{
 		{"POST", "/orders/emit_one", `6`, "event: result\nid: end\ndata: 6\n\n"},

@@ -1,6 +1,7 @@
 package endpoints
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -79,14 +80,18 @@ func (s *Service) result(w http.ResponseWriter, r *http.Request, f function, id 
 	}
 	found := s.ask(r, "Tasks/Result", &messages.ResultRequest{Id: id, Timeout: 1})
 	if found.status == http.StatusGatewayTimeout {
-		w.Header().Set("Retry-After", "1")
-		writeJSON(w, http.StatusAccepted, map[string]string{"call": id, "state": "running"})
+		notYet(w, id, "running")
 		return
 	}
 	answer(w, found)
 }
 
-// answer tells how a call ended.
+func notYet(w http.ResponseWriter, id, state string) {
+	w.Header().Set("Retry-After", "1")
+	writeJSON(w, http.StatusAccepted, map[string]string{"call": id, "state": state})
+}
+
+// answer tells how a call ended, or that it has not.
 func answer(w http.ResponseWriter, ended *recorded) {
 	if ended.status != http.StatusOK {
 		ended.pass(w)
@@ -101,10 +106,14 @@ func answer(w http.ResponseWriter, ended *recorded) {
 		return
 	}
 	w.Header().Set(callHeader, call.ID)
-	if call.State != "finished" {
-		writeJSON(w, http.StatusInternalServerError, map[string]string{"call": call.ID, "state": call.State, "error": call.Error.Type, "message": call.Error.Message})
-		return
+	switch call.State {
+	case "finished":
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, call.Result+"\n") // the client has gone
+	case "failed", "cancelled", "expired":
+		writeJSON(w, http.StatusInternalServerError, map[string]string{"call": call.ID, "state": call.State, "error": call.Error.Type,
+			"message": cmp.Or(call.Error.Message, "the call has ended as "+call.State)})
+	default:
+		notYet(w, call.ID, call.State)
 	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = io.WriteString(w, call.Result+"\n") // the client has gone
 }

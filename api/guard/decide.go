@@ -152,7 +152,9 @@ func (g *Guard) subjectOf(ctx context.Context, who *identity, need access.Need) 
 		if o, ok := model.Get(view, need.Kind, need.Name); ok {
 			title := s.title
 			s = objectSubject(view, o)
-			s.title, s.seen = title, sees(view, who, o)
+			if s.title, s.seen = title, sees(view, who, o); s.seen {
+				s.title = need.Kind.Word() + " " + o.Name // it may have been asked for by its id
+			}
 		}
 		return nil
 	})
