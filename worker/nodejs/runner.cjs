@@ -233,7 +233,7 @@ class Runner {
   /** Handles SIGTERM while a call waits: it reached its time limit, or was cancelled. */
   end = () => {
     this.ending = true;
-    const error = new Error('interrupted: it took too long, or was cancelled');
+    const error = new Error('interrupted: it reached a limit, or was cancelled');
     const cleansUp = this.aborts.signal.onabort || require('node:events').getEventListeners(this.aborts.signal, 'abort').length;
     this.aborts.abort(error);
     setTimeout(() => this.interrupt?.(error), cleansUp ? CLEANS_UP : 0);

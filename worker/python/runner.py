@@ -233,6 +233,8 @@ class Runner:
         """Gives the outcome of a call that has raised, when it wants to be tried again, and the other texts of its answer."""
         if isinstance(error, BadResult):
             return BAD_RESULT, b"", (b"bad_result", bounded("%s: %s" % (function and function.name, error), 4096), b"", b"", b"")
+        if self.interrupted and self.hello.get("shell"):  # the exception is the runner's, and tells nothing of a script
+            return EXCEPTION, b"", (b"",) * 5
         if function and isinstance(error, AttributeError):
             function.explain_dict(error)
         return EXCEPTION, retry_after(error) + error_arguments(error), failure(error, self.hello["max_traceback"]) + (b"", b"")
