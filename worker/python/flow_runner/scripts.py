@@ -7,6 +7,7 @@ import json
 import math
 import os
 import re
+import select
 import signal
 import subprocess
 import sys
@@ -68,6 +69,7 @@ class Scripts:
         check(values, named)
         environment = {**os.environ, "FLOW_ARGUMENTS": json.dumps([*values, named] if named else values, ensure_ascii=False)}
         environment.update((key, word(value)) for key, value in named.items())
+        said = Said()
         try:
             process = subprocess.Popen(argv + [word(v) for v in values], env=environment, stdin=subprocess.DEVNULL,
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -75,8 +77,8 @@ class Scripts:
             if len(environment["FLOW_ARGUMENTS"]) > 100_000:  # Linux gives each word 128 KiB
                 raise ValueError("the arguments are too long for a program: hand it a file's name instead") from None
             raise OSError(error.errno, "%s cannot be started: %s" % (name, why_not(argv[0], error))) from None
-        said = Said(process)
-        try:
+        try:  # at once: from here on the call may be interrupted, and the program is to hear of it
+            said.begin(process)
             output = process.stdout.read(self.max_result + 2)
             if len(output) > self.max_result + 1:
                 raise ValueError("it gives more than %d bytes" % self.max_result)
@@ -120,11 +122,14 @@ def why_not(program: str, error: OSError) -> str:
 class Said:
     """Passes on what a program says on standard error, as it comes, and keeps the last line."""
 
-    def __init__(self, process: subprocess.Popen):
+    def __init__(self) -> None:
         from threading import Thread
 
-        self.lines, self.last = process.stderr, ""
+        self.last = ""
         self.thread = Thread(target=self.read, daemon=True)
+
+    def begin(self, process: subprocess.Popen) -> None:
+        self.lines = process.stderr
         self.thread.start()
 
     def read(self) -> None:
@@ -134,7 +139,13 @@ class Said:
             self.last = text.strip()[:LAST] or self.last
 
     def end(self) -> None:
-        self.thread.join(0.2)  # a program that it left behind may hold the other end
+        if self.thread.is_alive():
+            self.thread.join(0.2)  # a program that it left behind may hold the other end
+        if self.thread.is_alive():
+            pipe = select.poll()
+            pipe.register(self.lines, select.POLLHUP)
+            if pipe.poll(0):  # nobody holds it (poll(2)): the machine is busy, and the rest comes
+                self.thread.join()
 
 
 def end(process: subprocess.Popen) -> None:
