@@ -192,7 +192,7 @@ func (m *mirror) failure(err error) error {
 	case errors.Is(err, transport.ErrEmptyRemoteRepository):
 		kind, hint = messages.Invalid, "commit something to it first"
 	case errors.Is(err, transport.ErrAuthenticationRequired), errors.Is(err, transport.ErrAuthorizationFailed):
-		kind, hint = messages.Denied, "give credentials in the address, https://NAME:TOKEN@HOST/PATH; they are never shown"
+		kind, hint = messages.Denied, "give credentials in the address, https://NAME:TOKEN@HOST/PATH, or list them with flowcli add repository --secret; they are never shown"
 		if m.address.lent {
 			hint = "the host refuses the secret that flowcli ls repositories names for it: flowcli update secret NAME"
 		}
@@ -207,7 +207,7 @@ func (m *mirror) failure(err error) error {
 	if errors.As(err, &program) {
 		kind, hint = program.kind()
 	}
-	reason := strings.TrimSpace(m.address.hide(err.Error()))
+	reason := strings.TrimSuffix(strings.TrimSpace(m.address.hide(err.Error())), ":") // the answer behind it may be empty
 	if len(reason) > 500 {
 		reason = reason[:500] + "…"
 	}
