@@ -42,3 +42,18 @@ const (
 	NodeJS = "nodejs"
 	Shell  = "shell"
 )
+
+// Language says how a language's files are known, and what its functions run in when a processor asks for a container and names no image.
+type Language struct {
+	Name       string
+	Endings    []string
+	Folder     string // what a file is called that stands for its folder; empty: none does
+	Image, Tag string
+}
+
+// Languages are all of them, in the order in which a module's name is looked for.
+var Languages = []Language{
+	{Name: Python, Endings: []string{".py"}, Folder: "__init__", Image: "python", Tag: "3"},
+	{Name: NodeJS, Endings: []string{".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"}, Folder: "index", Image: "node", Tag: "lts"},
+	{Name: Shell, Endings: []string{".sh", ".bash"}, Image: "python", Tag: "3"}, // a Python starts its functions
+}

@@ -79,17 +79,13 @@ func (e engine) ask(ctx context.Context, limit time.Duration, args ...string) ([
 	return out, err
 }
 
-// images are what a processor's code runs in when it names none, by language, and tags their versions.
-var (
-	images = map[string]string{messages.Python: "python", messages.Shell: "python", messages.NodeJS: "node"}
-	tags   = map[string]string{messages.Python: "3", messages.Shell: "3", messages.NodeJS: "lts"}
-)
-
 // imageOf is the image that a processor asks for, as people name it.
 func imageOf(p *messages.Processor, language string) string {
 	name, version := p.GetContainerImage(), p.GetContainerVersion()
-	if name == "" {
-		name, version = images[language], cmp.Or(version, tags[language])
+	for _, l := range messages.Languages {
+		if name == "" && l.Name == language {
+			name, version = l.Image, cmp.Or(version, l.Tag)
+		}
 	}
 	if version != "" {
 		name += ":" + version

@@ -11,20 +11,12 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// endings are those of files with functions, and what a file is called that stands for its folder.
-var endings = []struct{ ending, language, folder string }{
-	{".py", messages.Python, "__init__"},
-	{".js", messages.NodeJS, "index"}, {".mjs", messages.NodeJS, "index"}, {".cjs", messages.NodeJS, "index"},
-	{".ts", messages.NodeJS, "index"}, {".mts", messages.NodeJS, "index"}, {".cts", messages.NodeJS, "index"},
-	{".sh", messages.Shell, ""}, {".bash", messages.Shell, ""},
-}
-
-// stemOf gives the path that a module's name stands for, and the language of its file. What has none of the
-// endings is Python's, which runs any file that it is told to.
+// stemOf gives the path that a module's name stands for, and the language of its file. What has no language's
+// ending is Python's, which runs any file that it is told to.
 func stemOf(file string) (stem, language string) {
-	for _, e := range endings {
-		if stem, ok := strings.CutSuffix(file, e.ending); ok {
-			return strings.TrimSuffix(stem, "/"+e.folder), e.language
+	for _, l := range messages.Languages {
+		if ending := path.Ext(file); slices.Contains(l.Endings, ending) {
+			return strings.TrimSuffix(strings.TrimSuffix(file, ending), "/"+l.Folder), l.Name
 		}
 	}
 	return file, messages.Python
@@ -41,7 +33,7 @@ func codeFiles(tree *object.Tree) []string {
 			return files
 		}
 		if e.Mode != filemode.Dir && !strings.Contains("/"+file, "/node_modules/") &&
-			slices.ContainsFunc(endings, func(end struct{ ending, language, folder string }) bool { return strings.HasSuffix(file, end.ending) }) {
+			slices.ContainsFunc(messages.Languages, func(l messages.Language) bool { return slices.Contains(l.Endings, path.Ext(file)) }) {
 			files = append(files, file)
 		}
 	}

@@ -330,10 +330,10 @@ var notModules = regexp.MustCompile(`^(__init__|setup|conftest|test_.*|.*[._](te
 
 // modulesAmong gives the modules of a directory: those in Python, and others where there is none.
 func modulesAmong(files []string) (modules []string) {
-	for _, endings := range []string{".py", ".js .mjs .cjs .ts .mts .cts", ".sh .bash"} {
+	for _, language := range messages.Languages {
 		for _, file := range files {
 			ending := filepath.Ext(file)
-			if ending != "" && slices.Contains(strings.Fields(endings), ending) && !strings.Contains(file, " ") && !strings.Contains("/"+file, "/.") && !notModules.MatchString(filepath.Base(file)) {
+			if slices.Contains(language.Endings, ending) && !strings.Contains(file, " ") && !strings.Contains("/"+file, "/.") && !notModules.MatchString(filepath.Base(file)) {
 				modules = append(modules, strings.ReplaceAll(strings.TrimSuffix(importedAs(file, files), ending), "/", "."))
 			}
 		}
