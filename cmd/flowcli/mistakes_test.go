@@ -80,6 +80,16 @@ func TestLinesEndInAnyWay(t *testing.T) {
 	}
 }
 
+func TestWhatIsNoTextIsRefusedInALine(t *testing.T) {
+	for text, says := range map[string]string{strings.Repeat("\xf6", 10_000): "iconv", "\x1f\x8b\x08\x00": "unpack it"} {
+		w := newWorld()
+		w.in = strings.NewReader(text)
+		if _, err := newCLI(w).linesOf(t.Context(), "-"); err == nil || len(err.Error()) > 400 || !strings.Contains(err.Error(), says) {
+			t.Errorf("%.500v", err)
+		}
+	}
+}
+
 func TestWhoamiTellsOfARefusedCertificate(t *testing.T) {
 	unknown := httptest.NewUnstartedServer(http.NotFoundHandler())
 	unknown.EnableHTTP2 = true

@@ -24,7 +24,11 @@ func (c *cli) linesOf(ctx context.Context, file string) (string, error) {
 		}
 	}
 	if i := slices.IndexFunc(lines, func(line string) bool { return !utf8.ValidString(line) }); i >= 0 {
-		return "", messages.Errorf(messages.Invalid, "read", file, "%q is not UTF-8 text", lines[i]).WithHint("iconv -f latin1 -t utf-8 %s", file)
+		if strings.Contains(text, "\x00") {
+			return "", messages.Errorf(messages.Invalid, "read", file, "it is no text").WithHint("unpack it first, or save it as text")
+		}
+		return "", messages.Errorf(messages.Invalid, "read", file, "the line %.60q is not UTF-8 text", lines[i]).
+			WithHint("if it is Latin-1: iconv -f latin1 -t utf-8 FILE | flowcli workflow run … --lines -")
 	}
 	list, err := json.Marshal(lines)
 	return string(list), err
