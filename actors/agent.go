@@ -214,7 +214,7 @@ func (a *agent) Receive(c actor.Context) {
 func (a *agent) begin(c actor.Context) {
 	a.slots, a.names, a.orphans = map[slotKey]*post{}, map[string]slotKey{}, map[string]bool{}
 	a.waiting = map[string]int{}
-	a.builds = newBuilder(a.system, c.Self(), a.config.Environments, a.config.Workers)
+	a.builds = newBuilder(a.system, c.Self(), a.config.Environments, a.workers)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.renew(c)
 	a.beat(c)
