@@ -11,6 +11,7 @@ import { Plug } from "../flow/plug";
 import type { DrawnPlug, DrawnSocket } from "./network";
 import { dragged, type Chosen } from "./palette";
 import { useMoving } from "../flow/moving";
+import { isTrouble } from "../flow/plug-types";
 
 const nodeTypes = { socket: Box };
 const edgeTypes = { plug: Plug };
@@ -64,7 +65,7 @@ export function EditCanvas({ sockets, plugs, places, byHand, picked, pick, place
     return {
       id: plug.name ?? "", type: "plug", source: plug.source ?? "", target: plug.target ?? "", sourceHandle: plug.type ?? "RESULT",
       targetHandle: (into.includes(plug.argument ?? "") ? plug.argument : into[0]) ?? "", selected: picked?.section === "plugs" && picked.name === plug.name,
-      data: { press: { waiting: 0, tone: plug.fate || "calm", text: "" }, error: plug.type === "ERROR" },
+      data: { press: { waiting: 0, tone: plug.fate || "calm", text: "" }, error: isTrouble(plug.type) },
       ariaLabel: `plug ${plug.name} from ${plug.source} to ${plug.target}${plug.fate && `, ${plug.fate}`}`,
     };
   });

@@ -1,5 +1,6 @@
 import type { FlowPlug, FlowSocket, Seen, TopologyResponse } from "../api/messages";
 import { find, put, type Change, type Draft, type Item, type Section } from "./draft";
+import { carriedBy, isTrouble } from "../flow/plug-types";
 
 /** Exported is some objects as a document has them, and their marks. */
 export interface Exported {
@@ -71,8 +72,8 @@ const longestName = 72;
 /** plugItem is a plug under the name that says its ends. The only argument of a function needs no name. */
 export function plugItem({ from, to, argument, type, takes }: Wanted): Item {
   const named = argument && takes.length > 1;
-  const name = `${from}-${type === "ERROR" ? "error-" : ""}${to}${named ? `.${argument}` : ""}`.slice(0, longestName);
-  return { from, to, ...(named && { argument }), ...(type === "ERROR" && { type }), name };
+  const name = `${from}-${isTrouble(type) ? `${carriedBy(type)}-` : ""}${to}${named ? `.${argument}` : ""}`.slice(0, longestName);
+  return { from, to, ...(named && { argument }), ...(isTrouble(type) && { type }), name };
 }
 
 /** join draws a plug, under a name that is free. */

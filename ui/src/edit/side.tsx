@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import { Text } from "../look/text";
+import { carriedBy, plugTypes } from "../flow/plug-types";
 import { find, put, type Change, type Draft, type Item, type Value } from "./draft";
 import type { Picked } from "./canvas";
 import type { Reader } from "./exported";
@@ -136,8 +137,7 @@ function Lead({ from, sockets, lead }: { from: string; sockets: DrawnSocket[]; l
       <label>
         Lead its
         <select aria-label="What is led on" value={type} onChange={(event) => setType(event.target.value)}>
-          <option value="RESULT">result</option>
-          <option value="ERROR">error</option>
+          {plugTypes.map((known) => <option key={known.type} value={known.type}>{known.word}</option>)}
         </select>
       </label>
       <form
@@ -171,7 +171,7 @@ function PlugEnds({ picked, draft, plugs, edit, remove }: Props) {
   return (
     <>
       <p className="wrap">
-        The {plug.type === "ERROR" ? "error" : "result"} of <Text>{plug.source}</Text> fills {plug.argument ? <b>{plug.argument}</b> : "the first argument"} of <Text>{plug.target}</Text>.
+        The {carriedBy(plug.type)} of <Text>{plug.source}</Text> fills {plug.argument ? <b>{plug.argument}</b> : "the first argument"} of <Text>{plug.target}</Text>.
       </p>
       <div className="actions">
         <button className="danger" onClick={() => remove(picked)}>

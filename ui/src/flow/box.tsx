@@ -7,6 +7,7 @@ import { hue } from "../look/hue";
 import { Afar } from "./afar";
 import { inputsOf } from "./ends";
 import { boxWidth, heightOf } from "./layout";
+import { plugTypes } from "./plug-types";
 import { waitingAt } from "./press";
 import { perSecond } from "../look/rate";
 
@@ -58,14 +59,12 @@ export const Box = memo(function Box({ data: { socket, chosen, fate = "", editin
           ))}
         </ul>
         <ul className="out">
-          <li>
-            result
-            <Handle type="source" position={Position.Right} id="RESULT" isConnectable={editing} />
-          </li>
-          <li>
-            error
-            <Handle type="source" position={Position.Right} id="ERROR" isConnectable={editing} />
-          </li>
+          {plugTypes.map(({ type, word }) => (
+            <li key={type}>
+              {word}
+              <Handle type="source" position={Position.Right} id={type} isConnectable={editing} />
+            </li>
+          ))}
         </ul>
       </div>
       <footer className={idle ? "muted" : undefined}>

@@ -15,6 +15,7 @@ import { useMoving } from "./moving";
 import type { Placing } from "./places";
 import { causeTone } from "../look/cause";
 import { manyBoxes } from "./layout";
+import { isTrouble } from "./plug-types";
 
 const nodeTypes = { socket: Box, queue: QueueBox };
 const edgeTypes = { plug: Plug };
@@ -108,7 +109,7 @@ function edgeOf(plug: FlowPlug, source: FlowSocket | undefined, target: FlowSock
   const known = target?.arguments?.includes(plug.argument ?? "");
   return {
     id: plug.name ?? "", type: "plug", source: plug.source ?? "", target: plug.target ?? "", sourceHandle: plug.type ?? "RESULT",
-    targetHandle: (known ? plug.argument : target?.arguments?.[0]) ?? "", data: { press, error: plug.type === "ERROR", rate: plug.type === "ERROR" ? 0 : source?.rate },
+    targetHandle: (known ? plug.argument : target?.arguments?.[0]) ?? "", data: { press, error: isTrouble(plug.type), rate: isTrouble(plug.type) ? 0 : source?.rate },
     ariaLabel: `plug ${plug.name} from ${plug.source} to ${plug.target}, ${press.text}`,
   };
 }

@@ -1,6 +1,7 @@
 import { Position, type NodeHandle } from "@xyflow/react";
 import type { FlowSocket } from "../api/messages";
 import { boxWidth, headHeight, heightOf, rowHeight } from "./layout";
+import { plugTypes } from "./plug-types";
 
 const endSize = 6;
 
@@ -12,12 +13,11 @@ export const sizeOf = (socket: FlowSocket) => {
 
 /** inputsOf are the ends on a box's left; a function without arguments has one that makes it run. */
 export const inputsOf = (socket: FlowSocket): string[] => (socket.arguments?.length ? socket.arguments : [""]);
-const outputs = ["RESULT", "ERROR"];
 
 function endsOf(socket: FlowSocket): NodeHandle[] {
   const at = (i: number) => ({ y: headHeight + rowHeight * (i + 0.5) - endSize / 2, width: endSize, height: endSize });
   return [
     ...inputsOf(socket).map((id, i): NodeHandle => ({ id, type: "target", position: Position.Left, x: -endSize / 2, ...at(i) })),
-    ...outputs.map((id, i): NodeHandle => ({ id, type: "source", position: Position.Right, x: boxWidth - endSize / 2, ...at(i) })),
+    ...plugTypes.map(({ type: id }, i): NodeHandle => ({ id, type: "source", position: Position.Right, x: boxWidth - endSize / 2, ...at(i) })),
   ];
 }

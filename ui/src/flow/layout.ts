@@ -3,6 +3,7 @@ import type { FlowSocket, TopologyResponse } from "../api/messages";
 import { trusted } from "../live/trusted";
 import type { Places, Shape } from "./arrange";
 import workerURL from "./layout.worker?worker&url";
+import { endOf, plugTypes } from "./plug-types";
 
 export const boxWidth = 232;
 export const headHeight = 54;
@@ -10,7 +11,7 @@ export const rowHeight = 24;
 const footHeight = 30;
 
 /** heightOf is known before a box is drawn, so that none has to be measured. */
-export const heightOf = (socket: FlowSocket): number => headHeight + rowHeight * Math.max(2, socket.arguments?.length ?? 0) + footHeight;
+export const heightOf = (socket: FlowSocket): number => headHeight + rowHeight * Math.max(plugTypes.length, socket.arguments?.length ?? 0) + footHeight;
 
 /** The latest picture: who comes back to it sees it at once. */
 let latest: { key: string; places: Places } | undefined;
@@ -42,7 +43,7 @@ export function shapeOf({ sockets = [], plugs = [] }: TopologyResponse): Shape {
   const queues = [...new Set(bound.map(([id]) => id))].map((id) => ({ id, ...queueSize }));
   return {
     boxes: [...sockets.map((socket) => ({ id: socket.name ?? "", width: boxWidth, height: heightOf(socket), urgent: urgent(socket) })), ...queues],
-    edges: [...plugs.map(({ source = "", target = "", type, argument = "" }): Shape["edges"][0] => [source, target, Number(type === "ERROR"), takes.get(target)?.indexOf(argument) ?? 0]), ...bound],
+    edges: [...plugs.map(({ source = "", target = "", type, argument = "" }): Shape["edges"][0] => [source, target, endOf(type), takes.get(target)?.indexOf(argument) ?? 0]), ...bound],
   };
 }
 
