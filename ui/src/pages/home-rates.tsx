@@ -1,3 +1,4 @@
+import { useState } from "react";
 import type { FlowSocket } from "../api/messages";
 import { useLive } from "../live/live";
 import { perSecond } from "../look/rate";
@@ -7,8 +8,11 @@ import { href, Link } from "../place";
 
 /** Rates says whether the network keeps up: calls pile up while more are accepted than end. `oldest` is the socket where something has waited for the longest. */
 export function Rates({ oldest }: { oldest: FlowSocket | undefined }) {
-  const { data, error } = useLive("Objects/GetRates", {}, 1000);
-  if (error && !error.passing) return null; // the node is older, or the user may not see all sockets
+  const [refused, setRefused] = useState(false);
+  const { data, error } = useLive("Objects/GetRates", refused ? undefined : {}, 1000);
+  // A user who may not see all sockets does not ask again: each refusal counts in the node's metrics.
+  if (!refused && error?.code === "permission_denied") setRefused(true);
+  if (refused || (error && !error.passing)) return null;
   const rate = (of: number | undefined): string => (of === undefined ? "…" : perSecond(of));
   return (
     <div className={error ? "tiles old" : "tiles"}>
