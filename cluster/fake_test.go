@@ -129,7 +129,11 @@ func (n *fakeNode) Requests(ctx context.Context, to messages.NodeID, kind peer.K
 }
 
 func (n *fakeNode) Incarnation() uint64 { return 4 }
-func (n *fakeNode) Current() bool       { return true }
+func (n *fakeNode) Current() bool {
+	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
+	return !n.w.down["replayed on "+n.id]
+}
 
 func (n *fakeNode) Digest(index uint64) (uint64, bool) { return n.digest, n.digest != 0 }
 func (n *fakeNode) Differs(index, most uint64)         { n.differs = n.digest != most }

@@ -65,6 +65,10 @@ func (r *Router) queryHere(ctx context.Context, limit time.Duration, q *messages
 	if err != nil {
 		return nil, err
 	}
+	// After a start the state is as of its last flush. A group without a majority cannot get further, and tells what it has.
+	if _, led := g.Leader(); !g.Current() && (led || len(r.config.Placement(group)) == 1) {
+		return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s is still applying its log", r.config.Self)
+	}
 	if q.GetIndex() > 0 {
 		wait, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

@@ -193,6 +193,14 @@ func TestQueryStaysHomeWhereItCan(t *testing.T) {
 	if got := by("n2"); got != "n1" {
 		t.Errorf("n2, which lags behind, was answered by %s", got)
 	}
+	w.set(func() { w.down["replayed on n0"] = true })
+	if got := by("n0"); got != "n1" {
+		t.Errorf("n0, which has just started, was answered by %s", got)
+	}
+	w.lead("")
+	if got := by("n0"); got != "n0" {
+		t.Errorf("without a leader n0 was answered by %s", got)
+	}
 }
 
 // TestAGroupWithoutAMajorityIsToldSoon: whoever asks hears which nodes are
