@@ -145,6 +145,8 @@ on_error: ops.tell
 		"pipeline: [a":                      "neither JSON nor YAML",
 		"a: &x 1\nb: *x":                    "line 2: references",
 		"run: a\n---\nrun: b":               "more than one document",
+		"run: a\nargs: [01234]":             `line 2: 01234 can be read in several ways: write "01234" for a text`,
+		"run: a\nargs: [-089]":              "line 2: -089 can be read in several ways",
 		"run: a\nargs: [.nan]":              "line 2: .nan has no form in JSON",
 		"run: a\nargs: [!!binary aGk=]":     "line 2: a value of type !!binary",
 		"pipeline:\n  - {run: a, imput: 1}": "part 0: there is no \"imput\"; did you mean input?",

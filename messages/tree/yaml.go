@@ -87,6 +87,9 @@ func (w *writer) mapping(n *yaml.Node, depth int) error {
 // number is a number of JSON: its digits are taken as they stand.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
 
+// leadingZero is octal by YAML 1.1, which the library follows (resolve.go), decimal by 1.2, and mostly meant as a text: a postcode.
+var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]+$`)
+
 func (w *writer) scalar(n *yaml.Node) error {
 	switch tag := n.ShortTag(); tag {
 	case "!!null":
@@ -95,6 +98,9 @@ func (w *writer) scalar(n *yaml.Node) error {
 		if tag != "!!bool" && number.MatchString(n.Value) {
 			w.WriteString(n.Value)
 			return nil
+		}
+		if leadingZero.MatchString(n.Value) {
+			return wrongLine(n, "%s can be read in several ways: write %q for a text, or the number without its leading zeros", n.Value, n.Value)
 		}
 		var v any
 		if err := n.Decode(&v); err != nil {
