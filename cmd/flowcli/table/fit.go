@@ -34,7 +34,7 @@ func (t Table) Fit(columns int) (fitted Table, full bool) {
 		func(cell string) string { return stamp.ReplaceAllString(cell, "${1}Z") },
 		func(cell string) string {
 			if uuid.MatchString(cell) {
-				return cell[:8] + "…" + cell[len(cell)-4:]
+				return cell[:4] + "…" + cell[len(cell)-8:] // a call's id begins with its time, and ends with its place in a batch, mostly 0000
 			}
 			return cell
 		},

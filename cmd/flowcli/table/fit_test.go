@@ -21,10 +21,10 @@ func TestNarrowTableLeavesOutWhatMattersLeast(t *testing.T) {
 		{300, whole.Header, before},
 		{185, whole.Header, []string{"1", "1", "sample.do_this", "e3f73300-f3fd-4230-ba11-258d4f5a17f4", "joe", "2021-09-13 19:30:19Z", "sample.do_this",
 			"2021-09-13 19:30:19Z", "2021-09-13 19:30:19Z", "finished"}},
-		{122, []string{"Page", "Row", "Name", "ID", "Socket", "Started", "Finished", "State"}, []string{"1", "1", "sample.do_this", "e3f73300…17f4", "sample.do_this",
+		{122, []string{"Page", "Row", "Name", "ID", "Socket", "Started", "Finished", "State"}, []string{"1", "1", "sample.do_this", "e3f7…4f5a17f4", "sample.do_this",
 			"2021-09-13 19:30:19Z", "2021-09-13 19:30:19Z", "finished"}},
-		{60, []string{"Name", "ID", "State"}, []string{"sample.do_this", "e3f73300…17f4", "finished"}},
-		{10, []string{"Name", "ID", "State"}, []string{"sample.do_this", "e3f73300…17f4", "finished"}}, // it cannot be had
+		{60, []string{"Name", "ID", "State"}, []string{"sample.do_this", "e3f7…4f5a17f4", "finished"}},
+		{10, []string{"Name", "ID", "State"}, []string{"sample.do_this", "e3f7…4f5a17f4", "finished"}}, // it cannot be had
 	} {
 		got, full := whole.Fit(c.columns)
 		if !slices.Equal(got.Header, c.header) || !slices.Equal(got.Rows[0], c.row) || full != (c.columns == 300) {
@@ -43,7 +43,7 @@ func TestNamedRowsDoWithoutIDs(t *testing.T) {
 	whole := Table{Header: []string{"Name", "ID", "Module", "Status", "Waiting"}, Named: true,
 		Rows: [][]string{{"a.processor", "e3f73300-f3fd-4230-ba11-258d4f5a17f4", "some.module", "running", "412, oldest 3 s: the CPUs are busy"}}}
 	for columns, want := range map[int][]string{
-		80: {"a.processor", "e3f73300…17f4", "running", "412, oldest 3 s: the CPUs are busy"},
+		80: {"a.processor", "e3f7…4f5a17f4", "running", "412, oldest 3 s: the CPUs are busy"},
 		70: {"a.processor", "running", "412, oldest 3 s: the CPUs are busy"},
 		46: {"a.processor", "running", "412, oldest 3 s: …"},
 	} {
