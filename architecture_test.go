@@ -75,6 +75,7 @@ func rules() map[string][]string {
 	r["cluster"] = append(r["cluster"], "discovery")
 	r["client"] = append(r["client"], "discovery")
 	r["worker"] = append(r["worker"], "sdk/python")
+	r["source"] = append(r["source"], "sdk/python")
 	r["api"] = append(r["api"], "calendar")
 	return r
 }

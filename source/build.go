@@ -52,6 +52,9 @@ func (b *builder) build(ctx context.Context, s *Source) error {
 	if err := b.makeInstaller(ctx); err != nil {
 		return err
 	}
+	if err := b.declareOwnPackage(); err != nil {
+		return err
+	}
 	if b.needs.Requirements != "" {
 		if err := b.installRequirements(ctx); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/messages"
+	sdk "github.com/elasticcode/flow/sdk/python"
 )
 
 // TestMain lets pip and uv fetch nothing. It does so once, so that tests can run side by side.
@@ -144,6 +145,18 @@ func TestRequirementsAreInstalled(t *testing.T) {
 	}
 	if got := evaluate(t, e, "m.little.answer"); got != "42" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestOwnPackageIsNotFetched(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, map[string]string{"m.py": "import importlib.metadata as packages\n", "requirements.txt": "--no-index\nElasticCode>=0.1\n"})
+	e, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := evaluate(t, e, "m.packages.version('elasticcode')"); got != sdk.Version() {
+		t.Errorf("the environment has version %s; want %s", got, sdk.Version())
 	}
 }
 

@@ -22,12 +22,21 @@ var project string
 
 var projectField = regexp.MustCompile(`(?m)^(version|description|requires-python|elasticcode) = "(.*)"$`)
 
-// Wheel gives the package as a file for pip, and the file's name: as build/backend.py makes it in a clone.
-func Wheel() (name string, wheel []byte, err error) {
+// projectFields gives what pyproject.toml says of the package.
+func projectFields() map[string]string {
 	about := map[string]string{}
 	for _, f := range projectField.FindAllStringSubmatch(project, -1) {
 		about[f[1]] = f[2]
 	}
+	return about
+}
+
+// Version is that of the package.
+func Version() string { return projectFields()["version"] }
+
+// Wheel gives the package as a file for pip, and the file's name: as build/backend.py makes it in a clone.
+func Wheel() (name string, wheel []byte, err error) {
+	about := projectFields()
 	stem := "elasticcode-" + about["version"]
 	var out bytes.Buffer
 	archive, record := zip.NewWriter(&out), ""
