@@ -121,6 +121,7 @@ func (a Apart) hide(program string) error {
 			return fmt.Errorf("hide %s: %w", dir, err)
 		}
 	}
+	defer unix.Umask(unix.Umask(0o022)) // the node's own may close the directories on the way to another user
 	for _, s := range all {
 		if err := s.put(); err != nil {
 			return fmt.Errorf("show %s: %w", s.path, err)

@@ -6,11 +6,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
 // TestWorkersApart: a function sees neither what the node has, nor another processor's worker.
 func TestWorkersApart(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o077)) // as under the systemd unit
 	if err := CanBeApart(); err != nil {
 		t.Skip("SKIPPED: ", err)
 	}

@@ -133,9 +133,9 @@ func (p *Process) guard(report *bufio.Reader) {
 	p.end(cmp.Or(strings.TrimSuffix(line, "\n"), "was ended: its watchdog died"))
 	_ = p.watchdog.Wait() // how it ended is in its report, or does not matter
 	if line == "" {
-		p.log.Warn("a worker's watchdog died", "pid", p.pid)
+		p.log.Warn("a worker's watchdog died")
 		if left := endMarked([]mark{p.mark}, p.pid); left > 0 {
-			p.log.Error("processes of a worker cannot be killed", "pid", p.pid, "processes", left)
+			p.log.Error("processes of a worker cannot be killed", "processes", left)
 		}
 	}
 	p.mu.Lock()
