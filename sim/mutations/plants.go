@@ -167,8 +167,8 @@ func mutations() []mutation {
 		{bug: plant.StopMisses, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.PauseForgotten, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.RoundForgets, pkg: "sim", test: workflowWalk, story: true},
-		{bug: plant.SecondFailure, pkg: "flow", test: "TestTheFirstOfTwoFailuresIsTold", story: true},
-		{bug: plant.BatchCut, pkg: "flow", test: "TestBatchIsTakenWholeOrNotAtAll", story: true},
+		{bug: plant.SecondFailure, pkg: "flow/workflows", test: "TestTheFirstOfTwoFailuresIsTold", story: true},
+		{bug: plant.BatchCut, pkg: "flow/calls", test: "TestBatchIsTakenWholeOrNotAtAll", story: true},
 		{bug: plant.AbortedDropped, pkg: "flow", test: flowWalk},
 		{bug: plant.NamedDropped, pkg: "flow", test: flowWalk},
 	}
