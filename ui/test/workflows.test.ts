@@ -29,6 +29,7 @@ test("a workflow is answered, and goes on before one's eyes", async () => {
   await page.getByText("waits for somebody to answer").waitFor();
   await page.getByRole("link", { name: "premiere" }).first().click();
   await page.getByRole("row", { name: /media.publish not begun/ }).waitFor();
+  await page.getByRole("row", { name: /pipeline premiere waiting/ }).waitFor();
   await page.getByRole("button", { name: "Answer…" }).click();
   await page.getByLabel("Answer, as JSON").fill('{"by": "ada"}');
   await page.getByRole("button", { name: "Answer", exact: true }).click();

@@ -56,7 +56,7 @@ export function Chart({ socket = "", small = false }: { socket?: string; small?:
         <Link className="plain" to={calls("finished,failed,expired")}>
           <b>{ended.toLocaleString()}</b> ended
         </Link>
-        <Link className={failed ? "bad" : "muted"} to={calls("failed,expired")}>
+        <Link className={failed ? "bad" : "muted"} to={calls("failed,expired")} title="Steps of workflows count here too">
           <b>{failed.toLocaleString()}</b> failed
         </Link>
         <span>

@@ -26,7 +26,7 @@ export function Rates({ oldest }: { oldest: FlowSocket | undefined }) {
         Running <b>{data ? Number(data.running ?? 0).toLocaleString() : "…"}</b>
       </Link>
       <Link to={oldest?.oldest?.id ? href(`/calls/${oldest.oldest.id}`) : href("/calls", { state: "unfinished", order: "oldest" })}>
-        Longest wait <b>{oldest?.oldest?.since ? <><Since at={oldest.oldest.since} /> <small>at <Text>{oldest.name}</Text></small></> : "–"}</b>
+        Longest wait at a socket <b>{oldest?.oldest?.since ? <><Since at={oldest.oldest.since} /> <small><Text>{oldest.name}</Text></small></> : "–"}</b>
       </Link>
     </div>
   );

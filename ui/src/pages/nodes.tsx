@@ -205,7 +205,7 @@ function Replicas({ network }: { network: NetworkInfo }) {
               <tr key={group.group ?? 0}>
                 <td>{name(group)}</td>
                 <td>{group.leader ?? "–"}</td>
-                <td>{[...(group.voters ?? []), ...(group.nonvoters ?? []).map((n) => `${n} (catches up)`)].join(", ")}</td>
+                <td>{[...(group.voters ?? []).toSorted(), ...(group.nonvoters ?? []).map((n) => `${n} (catches up)`)].join(", ")}</td>
                 <td className="number">{group.lossesTolerated ?? 0}</td>
                 <td className="number">{held(group, group.queued)}</td>
                 <td className="number">{held(group, group.running)}</td>

@@ -54,9 +54,9 @@ function Sink({ sink }: { sink: ObjectJSON }) {
       </header>
       {error && (
         <p className="headline bad">
-          <Text>{error}</Text>{" "}
+          <Text>{error}</Text>
           <span className="muted">
-            ·&nbsp;<Since at={failing} />
+            &nbsp;·&nbsp;<Since at={failing} />
           </span>
         </p>
       )}

@@ -1,6 +1,6 @@
 import type { CallInfo, Event } from "../api/messages";
 import { ended } from "../look/call";
-import { between, millis, useNow } from "../look/time";
+import { between, lasting, useNow, type Micros } from "../look/time";
 import { causeTone } from "../look/cause";
 
 /** Part is a stretch of a call's life: it waits, or an attempt runs. */
@@ -12,18 +12,21 @@ interface Part {
   title: string;
 }
 
+/** moment keeps the fraction of a millisecond: without it, an attempt can seem longer than its call. */
+const moment = (at: Micros): number => Number(at ?? 0) / 1000;
+
 /** parts reads the events of a call. What nobody has seen the end of goes on until now. */
 export function parts(call: CallInfo, now: number): Part[] {
   const found: Part[] = [];
-  const end = ended(call.state) ? millis(call.finished) : now;
-  let from = millis(call.received);
+  const end = ended(call.state) ? moment(call.finished) : now;
+  let from = moment(call.received);
   let running: Event | undefined;
   const add = (kind: Part["kind"], to: number, text: string, note = "") => {
-    if (to > from || kind !== "wait") found.push({ kind, from, to: Math.max(to, from), text, title: note });
+    if (to - from >= 1 || kind !== "wait") found.push({ kind, from, to: Math.max(to, from), text, title: note });
     from = Math.max(to, from);
   };
   for (const event of call.events ?? []) {
-    const at = millis(event.time);
+    const at = moment(event.time);
     if (event.name === "prerun") {
       add("wait", at, found.at(-1)?.kind === "failed" ? retrying : "");
       running = event;
@@ -57,11 +60,9 @@ export function Timeline({ call, cause }: { call: CallInfo; cause: string | unde
       {all.map((part, i) => (
         <div key={i} className={`${part.kind} ${tone(part)}`} style={{ flexGrow: share(part) }} title={part.title || part.text || "waits"}>
           <span>{part.text || "waits"}</span>
-          <small>{took(part)}</small>
+          <small>{lasting(part.to - part.from)}</small>
         </div>
       ))}
     </div>
   );
 }
-
-const took = (part: Part): string => between(`${BigInt(Math.round(part.from)) * 1000n}`, `${BigInt(Math.round(part.to)) * 1000n}`);

@@ -148,10 +148,9 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
           <td className="span">
             <Bar of={[member]} span={span} now={now} />
           </td>
-          <td className="wide">
+          <td className="wide" colSpan={2}>
             <CallLink id={member.id} /> {member.error ? <Text className="bad">{`${member.error.type}: ${firstLine(member.error.message)}`}</Text> : <Text className="muted">{member.waiting}</Text>}
           </td>
-          <td />
         </tr>
       ))}
     </>
@@ -161,7 +160,7 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
 /** stateOf gives what became of a part by what became of the steps in it. */
 function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[]): string {
   if (own) return own.state ?? "";
-  if (!part.path) return call.state ?? "";
+  if (!part.path) return call.awaits?.length ? "waiting" : (call.state ?? "");
   const answered = part.kind === "event" && call.events?.some((event) => event.name === "answered" && event.note?.split(" ")[0] === part.title.split(": ").at(-1));
   if (answered) return "finished";
   if (inner.length === 0) return "";
