@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -26,6 +27,7 @@ func TestMoreNewProcessorsThanParkedWorkers(t *testing.T) {
 			inWorld(t, 1, 1, func(t *testing.T, w *world) {
 				workers := w.workers[lead1]
 				workers.set(func(f *fakeWorkers) { f.load, f.broken = time.Second, status == "failed" })
+				synctest.Wait() // the agent reads its workers as it starts
 				w.agents[lead1].workers = slowStarts{workers}
 				var all Assignments
 				for i := range processors {
