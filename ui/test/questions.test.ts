@@ -82,7 +82,7 @@ test("which code runs, and why has my commit not taken over: one click", async (
   network.commit({ depot: "import a_module_that_nobody_has\n\ndef parcel(bill):\n    return bill\n" });
   await network.ask("Objects/Control", { processor: "depot", action: "restart" });
   const runs = (processor?.processor?.resolvedCommit ?? "?").slice(0, 7);
-  await asked([view("Code")], new RegExp(runs), /comes next/, /No module named 'a_module_that_nobody_has'/);
+  await asked([view("Code")], new RegExp(runs), /does not start/, /No module named 'a_module_that_nobody_has'/);
 });
 
 test("may I lose a node now: no click", () => asked([], /1 node, none may be lost/));

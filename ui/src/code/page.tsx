@@ -73,6 +73,7 @@ function Whole({ data }: { data: ObjectResponse }) {
   const control = (action: string) => act(ask("Objects/Control", { processor: object.name ?? "", action }));
   const slots = (more: number) => act(addSlots(object.name ?? "", more));
   const runs = p.serving?.commit ?? p.resolvedCommit ?? "";
+  const nextFailed = deployments.length > 0 && deployments.every(({ deployment }) => deployment?.nextStatus === "failed");
   const held = object.status === "paused" || object.status === "stopped";
   return (
     <>
@@ -124,7 +125,7 @@ function Whole({ data }: { data: ObjectResponse }) {
             <dt>Runs</dt>
             <dd>
               {commit(runs)}
-              {p.serving && <span className="warn"> → {commit(p.resolvedCommit)} comes next</span>}
+              {p.serving && <span className={nextFailed ? "bad" : "warn"}> → {commit(p.resolvedCommit)} {nextFailed ? "does not start" : "comes next"}</span>}
               {p.commit && <span className="muted"> held there: new commits wait until the branch is rolled out</span>}
             </dd>
           </>

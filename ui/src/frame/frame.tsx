@@ -74,7 +74,12 @@ function Trouble({ network }: { network: NetworkInfo }) {
   return (
     <div className="trouble" role="alert">
       {network.paused && <div>The network is paused: calls wait until <code>flowcli network resume</code>.</div>}
-      {gone.length > 0 && <div>No answer from {gone.join(", ")}.</div>}
+      {gone.length > 0 && (
+        <div>
+          No answer from {gone.join(", ")}.
+          {groups.length > 0 && <> Start what is down, and work goes on. If it is lost for good, <code>flow-node recover</code> on a node that is left shows the way back.</>}
+        </div>
+      )}
       {groups.map((group) => (
         <div key={group.group ?? 0}>
           {group.group ? `Partition ${group.group}` : "The object model"}: {group.problem}
