@@ -59,9 +59,10 @@ func (h *history) count(c *messages.Call) {
 	h.recent.count(c.Socket, c.Finished)
 	h.all, _ = counted(h.all, at, c)
 	list, grew := counted(h.sockets[c.Socket], at, c)
-	if h.sockets[c.Socket] = list; !grew {
+	if !grew {
 		return
 	}
+	h.sockets[c.Socket] = list
 	if h.size++; h.size > historySize {
 		oldest := max(h.cut, h.since)
 		h.forget(oldest + max(at-oldest, 0)/2)

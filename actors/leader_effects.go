@@ -56,12 +56,11 @@ func (l *leader) carryOut(c actor.Context, effects ...proto.Message) {
 			out.lease(c, slot, e)
 			l.recent[messages.CallIDFrom(e.Call)] = &sentStart{e, now}
 		case *messages.Ended:
-			id := messages.CallIDFrom(e.Call.Id)
-			if l.recent[id] == nil && l.cursors[e.Call.Socket] != nil {
+			id, before := messages.CallIDFrom(e.Call.Id), len(l.recent)
+			if delete(l.recent, id); len(l.recent) == before && l.cursors[e.Call.Socket] != nil {
 				to := out.tell(e.Call.Socket)
 				to.ended = append(to.ended, id)
 			}
-			delete(l.recent, id)
 		case *messages.Scheduled:
 			l.scheduled(e.State)
 			l.armSchedules(c)

@@ -63,10 +63,11 @@ func (w *window) depth() int {
 }
 
 // notable says whether a window differs enough from the one granted to be
-// worth a command.
+// worth a command. The largest always is: a slot that was granted just over half of it while its
+// worker warmed up would stay there, and wait for the log nearly twice as often.
 func notable(granted, wanted uint32) bool {
 	if granted == wanted {
 		return false
 	}
-	return granted == 0 || wanted == 0 || wanted >= 2*granted || granted >= 2*wanted
+	return granted == 0 || wanted == 0 || wanted == messages.MaxWindow || wanted >= 2*granted || granted >= 2*wanted
 }

@@ -58,3 +58,15 @@ func TestTookIsTheWorkersTime(t *testing.T) {
 		}
 	}
 }
+
+func TestAWindowGrowsToTheLargestAndDoesNotFlap(t *testing.T) {
+	const most = messages.MaxWindow
+	for _, row := range []struct {
+		granted, wanted uint32
+		want            bool
+	}{{most/2 + 1, most, true}, {most, most/2 + 1, false}, {most, most, false}, {50, 99, false}, {50, 100, true}, {most, most / 2, true}} {
+		if got := notable(row.granted, row.wanted); got != row.want {
+			t.Errorf("from %d to %d is worth a command: %v, want %v", row.granted, row.wanted, got, row.want)
+		}
+	}
+}
