@@ -28,6 +28,7 @@ type cached struct {
 type groupCache struct {
 	all     *logCache
 	entries map[uint64]*raft.Log // guarded by all.mu
+	unread  int                  // appends since somebody has asked for an entry; likewise
 }
 
 func newLogCache(limit int64) *logCache { return &logCache{limit: limit} }
@@ -41,10 +42,18 @@ const logOverhead = 160
 
 func cost(l *raft.Log) int64 { return int64(len(l.Data)) + logOverhead }
 
+// mostUnread is after how many appends without a read a group's entries are not kept: the only
+// replica of a group has nobody to send them to, and raft applies them from its own memory.
+const mostUnread = 256
+
 func (g *groupCache) add(logs []*raft.Log) {
 	c := g.all
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if g.unread == mostUnread {
+		return
+	}
+	g.unread++
 	for _, l := range logs {
 		kept := *l
 		kept.Extensions = nil
@@ -66,6 +75,7 @@ func (g *groupCache) add(logs []*raft.Log) {
 func (g *groupCache) get(index uint64, into *raft.Log) bool {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
+	g.unread = 0
 	l := g.entries[index]
 	if l == nil || buggify.On(buggify.ColdCache) {
 		return false

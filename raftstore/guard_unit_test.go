@@ -277,3 +277,18 @@ func TestStableValuesAreChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestCacheKeepsOnlyWhatSomebodyReads(t *testing.T) {
+	g := newLogCache(1 << 20).group()
+	const unread = mostUnread + 1
+	for i := range uint64(unread) {
+		g.add([]*raft.Log{{Index: i + 1}})
+	}
+	if g.get(unread, new(raft.Log)) {
+		t.Error("an entry is kept although none was read for long")
+	}
+	g.add([]*raft.Log{{Index: unread + 1}})
+	if !g.get(unread+1, new(raft.Log)) {
+		t.Error("the entry after a read is not kept")
+	}
+}

@@ -51,9 +51,10 @@ const (
 	pageDegree = 32
 )
 
-func newPage() *page {
+// newPage has room for so many keys: a map that grows hashes all of them again each time.
+func newPage(keys int) *page {
 	return &page{
-		items: make(map[string]*item), done: make(chan struct{}),
+		items: make(map[string]*item, keys), done: make(chan struct{}),
 		order: btree.NewG(pageDegree, func(a, b *item) bool { return a.key < b.key }),
 	}
 }

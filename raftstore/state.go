@@ -64,7 +64,7 @@ func (s *state) enter(at record) error {
 	s.written = at.applied
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.record, s.members, s.now, s.before, s.base = at, members, newPage(), nil, b
+	s.record, s.members, s.now, s.before, s.base = at, members, newPage(0), nil, b
 	return nil
 }
 
@@ -128,10 +128,10 @@ func (s *state) turn() *page {
 	if s.record.applied == s.written || s.wait() != nil {
 		return s.before
 	}
-	fresh := &base{Snapshot: s.kv.Snapshot(), users: 1}
+	fresh, next := &base{Snapshot: s.kv.Snapshot(), users: 1}, newPage(len(s.now.items))
 	s.mu.Lock()
 	old := s.base
-	s.before, s.now, s.base = s.now, newPage(), fresh
+	s.before, s.now, s.base = s.now, next, fresh
 	s.mu.Unlock()
 	s.release(old)
 	s.written = s.record.applied
