@@ -16,6 +16,7 @@ import signal
 import struct
 import sys
 from contextvars import copy_context
+from sys import modules
 from time import time_ns
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -43,6 +44,9 @@ if TYPE_CHECKING:
     from flow_runner.functions import Function
 
 MAX_DIGITS = 10000  # of an integer, as in api/spread/number.go: reading a million takes a minute
+BATCHES = "elasticcode._batch"  # the module that sends what functions submit
+RESULT_HEAD = RESULT_FRAME.size - 4  # bytes behind its length
+pack_result = RESULT_FRAME.pack
 NOTHING = (b"",) * 5  # of the texts of an answer but result and log
 
 
@@ -140,7 +144,7 @@ class Runner:
         the next request is there already, the answer says that it begins, unless
         the node has taken that back.
         """
-        head, least = REQUEST.unpack_from, REQUEST.size
+        head, least, answer, write = REQUEST.unpack_from, REQUEST.size, self.answer, os.write
         data, at = b"", 0
         while True:
             data = data[at:]  # what was before it may be large, and the wait long
@@ -151,18 +155,20 @@ class Runner:
             self.waits = False
             if not data:
                 return
-            request, begun = head(data), False
+            request, begun, size = head(data), False, len(data)
             while request:
                 if not begun:
                     begun = self.begins(request[1])
                     write_all(ANSWERS, BEGUN_FRAME.pack(BEGUN_FRAME.size - 4, BEGUN if begun else LEFT, request[1]))
                 end = at + 4 + request[0]
-                following = head(data, end) if end + least <= len(data) else None
-                if following and end + 4 + following[0] > len(data):
+                following = head(data, end) if end + least <= size else None
+                if following and end + 4 + following[0] > size:
                     following = None  # the rest of it has not come yet
                 if begun:
-                    frame, begun = self.answer(request, data, at + least, end, following)
-                    write_all(ANSWERS, frame)
+                    frame, begun = answer(request, data, at + least, end, following)
+                    written = write(ANSWERS, frame)
+                    if written < len(frame):
+                        write_all(ANSWERS, frame[written:])
                     frame = b""  # a large one is not kept until the next
                 if self.ending:
                     self.state.close()
@@ -187,12 +193,15 @@ class Runner:
             positional, _ = self.decode(data[arguments:end].decode(), 0)
             named = positional.pop()
             routed = function.route(named) if function.routes else None
-            run = (copy_context() if state.decimal is None else state.context()).run
+            context = copy_context() if state.decimal is None else state.context()
             try:
-                value = run(function.function, *positional, **named) if named else run(function.function, *positional)
+                if named or len(positional) != 1:
+                    value = context.run(function.function, *positional, **named)
+                else:  # spreading makes a list, a tuple and a bound method
+                    value = context.run(function.function, positional[0])
                 if type(value) not in PLAIN:
                     if is_coroutine(value):
-                        value = run(state.wait, value)
+                        value = context.run(state.wait, value)
                     if hasattr(type(value), "__workflow__"):  # of the package elasticcode
                         outcome, value = TREE, value.__workflow__()
             except TypeError as error:
@@ -211,9 +220,8 @@ class Runner:
             outcome, result, others = self.failed(self.function, error)
         if self.forked:
             os._exit(0)
-        sending = sys.modules.get("elasticcode._batch")
-        if sending and not self.interrupted:  # what the function has submitted is durable before its call ends
-            sending.sender().drain()
+        if BATCHES in modules and not self.interrupted:  # what the function has submitted is durable before its call ends
+            modules[BATCHES].sender().drain()
         ended = time_ns()
         if LENT.waits:
             LENT.forget()
@@ -224,7 +232,7 @@ class Runner:
         if self.interrupted:  # whatever the function made of it
             outcome, result, others = INTERRUPTED, b"", others[:3] + NOTHING[:2]
         if others is NOTHING and outcome == OK and not log.parts:  # as after most calls
-            return RESULT_FRAME.pack(RESULT_FRAME.size - 4 + len(result), RESULT, followed, seq, started, ended) + result, followed
+            return pack_result(RESULT_HEAD + len(result), RESULT, followed, seq, started, ended) + result, followed
         texts = (result, log.take()) + others
         body = b"".join(texts)
         return DONE_FRAME.pack(DONE_FRAME.size - 4 + len(body), DONE, followed, seq, started, ended, outcome, *map(len, texts)) + body, followed
