@@ -17,10 +17,14 @@ const (
 const pinned = 12
 
 // PinnedCommit is the name of a commit with functions put in the place of its
-// own, and with the image in which it runs: COMMIT+HASH, or COMMIT+HASH@IMAGE. What runs is known by it wherever
-// a commit is known: workers, leases, calls, an update that rolls over.
-func PinnedCommit(commit string, overrides []*Override, images ...string) string {
-	image := strings.Join(images, "") // one, or none
+// own: COMMIT+HASH. What runs is known by it wherever a commit is known: workers,
+// leases, calls, an update that rolls over.
+func PinnedCommit(commit string, overrides []*Override) string {
+	return PinnedCommitIn("", commit, overrides)
+}
+
+// PinnedCommitIn is PinnedCommit for code that runs in an image, if one is given: COMMIT+HASH@IMAGE.
+func PinnedCommitIn(image, commit string, overrides []*Override) string {
 	if len(overrides) == 0 && image == "" {
 		return commit
 	}

@@ -16,7 +16,7 @@ func TestOverrideTakesTheFunctionsPlace(t *testing.T) {
 	p := r.processor("pkg.m")
 	p.Overrides = []*messages.Override{{Function: "one", Code: "def one(a, b=2):\n    return b\n"}, {Function: "three", Code: "import os\ndef three(): pass", Mixin: true}}
 	got, functions, err := newSource(t).Inspect(context.Background(), p)
-	if err != nil || got != messages.PinnedCommit(commit, p.Overrides, "") || messages.RepositoryCommit(got) != commit || got == commit {
+	if err != nil || got != messages.PinnedCommit(commit, p.Overrides) || messages.RepositoryCommit(got) != commit || got == commit {
 		t.Fatalf("%s, %v", got, err)
 	}
 	if len(functions) != 3 || len(functions[0].Parameters) != 2 || functions[0].Source == "" || functions[0].Code != p.Overrides[0].Code || functions[1].Code != "" || !functions[2].Mixin {

@@ -141,7 +141,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err != nil {
 		return "", nil, err
 	}
-	return messages.PinnedCommit(commit, p.GetOverrides(), image), functions, nil
+	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
 }
 
 // Prepare makes a processor's code ready to run: the commit it resolved to

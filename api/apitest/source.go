@@ -35,7 +35,7 @@ func (w *world) Inspect(_ context.Context, p *messages.Processor) (string, []*me
 			functions[at] = &messages.Function{Name: o.Function, Code: o.Code, Parameters: functions[at].Parameters}
 		}
 	}
-	return messages.PinnedCommit(cmp.Or(p.Commit, w.Commit), p.Overrides, ""), functions, nil
+	return messages.PinnedCommit(cmp.Or(p.Commit, w.Commit), p.Overrides), functions, nil
 }
 
 // Slots is what the slots of a node do.

@@ -112,7 +112,7 @@ func (m *memory) Inspect(_ context.Context, p *messages.Processor) (string, []*m
 	if p.Commit != "" {
 		commit = p.Commit
 	}
-	return messages.PinnedCommit(commit, p.Overrides, ""), m.functions, nil
+	return messages.PinnedCommit(commit, p.Overrides), m.functions, nil
 }
 
 func (m *memory) RefuseHeld(_ context.Context, op string, o *messages.Object) error {
