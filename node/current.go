@@ -13,6 +13,7 @@ import (
 type progress struct {
 	goal    atomic.Uint64 // what the group had committed after that; 0: not known
 	reached atomic.Bool   // and it is applied
+	known   atomic.Bool   // and the group's living voters know of this boot
 }
 
 // Current says whether the replica has applied all that its group had committed
@@ -36,6 +37,8 @@ func (n *Node) becomeCurrent(rep *replica) {
 				rep.progress.reached.Store(true)
 				n.elections.caughtUp()
 				n.kick()
+				n.elections.introduce(rep)
+				rep.progress.known.Store(true)
 				return
 			}
 		}
@@ -56,8 +59,10 @@ func (n *Node) goalOf(group messages.GroupID) (uint64, error) {
 func (r *replica) lacks() string {
 	goal := r.progress.goal.Load()
 	switch {
-	case r.Current():
+	case r.progress.known.Load():
 		return ""
+	case r.Current():
+		return "the other voters have not all heard of this start yet"
 	case goal == 0:
 		return "its leader has not been asked yet what is committed"
 	default:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -24,8 +25,8 @@ const meetLimit = time.Second
 // maxConnected is how many nodes wait to be asked.
 const maxConnected = 64
 
-// saveMet is how often it is written down how far the others are.
-const saveMet = 5 * time.Second
+// savePause is how often it is written down how far the others are.
+const savePause = 5 * time.Second
 
 // elections decides with whom this node's replicas may elect leaders. The others remember its
 // boots, and how far its logs were. If one of them has met a boot that this disk does not know of, or
@@ -50,7 +51,7 @@ type elections struct {
 	saved time.Time     // of tellReached alone
 }
 
-func (n *Node) openElections() (err error) {
+func (n *Node) openElections(c *closers) (err error) {
 	e := &elections{node: n, connected: make(chan messages.NodeID, maxConnected), found: make(chan struct{}, 1), blamed: map[messages.NodeID]string{}, opened: identity.Ends{}, vouched: map[messages.NodeID]identity.Ends{}, settled: n.config.Restored, lacks: n.self.Lacks && !n.config.Restored}
 	if e.met, err = n.place.directory.Met(); err != nil {
 		return err
@@ -61,7 +62,9 @@ func (n *Node) openElections() (err error) {
 		}
 	}
 	n.elections = e
+	c.add("what is known of other nodes", func(context.Context) error { e.saveMet(); return nil })
 	n.peers.Handle(kindMeet, e.meet)
+	n.peers.Handle(kindBoot, e.boot)
 	n.peers.OnConnect(func(other messages.NodeID) {
 		select {
 		case e.connected <- other:
@@ -178,13 +181,7 @@ func (e *elections) tell(other messages.NodeID, start identity.Start) bool {
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(e.node.stopping, meetLimit)
-	defer cancel()
-	answer, err := e.node.peers.Request(ctx, other, kindMeet, body)
-	var refused *messages.Error
-	if errors.As(err, &refused) && refused.Op == "handle message of kind" {
-		answer, err = nil, nil // an older release remembers nothing
-	}
+	answer, err := e.request(other, kindMeet, body)
 	if err != nil {
 		e.node.log.Debug("ask another node whether this one's disk went back", "peer", other, "error", err)
 		return false
@@ -204,6 +201,18 @@ func (e *elections) tell(other messages.NodeID, start identity.Start) bool {
 		"known_by", e.node.nameOf(other), "boot", start.Boot)
 	e.found <- struct{}{}
 	return true
+}
+
+// request asks another node about boots. An older release, which does not know the question, answers nothing.
+func (e *elections) request(other messages.NodeID, kind peer.Kind, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(e.node.stopping, meetLimit)
+	defer cancel()
+	answer, err := e.node.peers.Request(ctx, other, kind, body)
+	var refused *messages.Error
+	if errors.As(err, &refused) && refused.Op == "handle message of kind" {
+		return nil, nil
+	}
+	return answer, err
 }
 
 // caughtUp gives the vote back once all replicas here have applied what their groups had
@@ -236,26 +245,37 @@ func (e *elections) caughtUp() {
 	}
 }
 
-// tellReached tells those with whom this node elects leaders how far its logs are, if they have grown, and
-// writes down now and then what it was told. It is called about once a second, and does not wait for the others.
+// tellReached tells those with whom this node elects leaders how far its logs are, if they have grown or the other
+// has not heard of this boot, and writes down now and then what it was told. It is called about once a second, and
+// does not wait for the others.
 func (e *elections) tellReached() {
 	now, all := identity.Ends{}, e.node.replicas.all()
 	for id, rep := range all {
 		now[id] = identity.End{Incarnation: rep.Incarnation(), Index: rep.Reached()}
 	}
-	if !maps.Equal(now, e.told) {
-		e.told = now
-		start := e.start()
-		start.Reached = now
-		for other := range votersBeside(e.node.self.Node, all) {
+	grown, start := !maps.Equal(now, e.told), e.start()
+	e.told, start.Reached = now, now
+	for other := range votersBeside(e.node.self.Node, all) {
+		if grown || !e.knownTo(other) {
 			e.node.tasks.Go(func() { e.tell(other, start) }) // one that does not hear it is told of the next entries
 		}
 	}
-	if time.Since(e.saved) >= saveMet {
+	if time.Since(e.saved) >= savePause {
 		e.saved = time.Now()
-		if err := e.met.Save(); err != nil {
-			e.node.log.Warn("write down how far the other nodes are", "error", err)
-		}
+		e.saveMet()
+	}
+}
+
+func (e *elections) knownTo(other messages.NodeID) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	_, known := e.vouched[other]
+	return known
+}
+
+func (e *elections) saveMet() {
+	if err := e.met.Save(); err != nil {
+		e.node.log.Warn("write down how far the other nodes are", "error", err)
 	}
 }
 

@@ -202,7 +202,7 @@ func (n *Node) openNetwork(c *closers) (err error) {
 	n.peers.Handle(kindRotate, n.heedRotation)
 	n.copies = n.peers.CopyLayer()
 	n.tasks.Go(n.serveCopies)
-	if err := n.openElections(); err != nil {
+	if err := n.openElections(c); err != nil {
 		return err
 	}
 	n.gossip, err = gossip.New(gossip.Config{Transport: n.boundary.gossip, Bind: n.config.Bind, Port: port + 2, Advertise: n.config.Advertise, Key: key,
