@@ -47,6 +47,7 @@ func doAs[T any](ctx context.Context, c *Client, as asks, try func(ctx context.C
 			}
 			t.lasted(time.Since(began))
 			err = c.restored(err)
+			awaitOwnDeadline(ctx, err)
 			waits := as.room && ctx.Err() == nil && errors.Is(err, messages.Exhausted)
 			if !waits && !tryAgain(ctx, err) {
 				if !t.elsewhere(ctx, err) {
@@ -63,6 +64,15 @@ func doAs[T any](ctx context.Context, c *Client, as asks, try func(ctx context.C
 		if err := t.pause(ctx, err); err != nil {
 			return none, err
 		}
+	}
+}
+
+// awaitOwnDeadline lets a context end whose deadline the node has just reported, so that the caller's error is always
+// context.DeadlineExceeded too. The node's comes early: it is sent in whole milliseconds, rounded down (connect-go,
+// protocol_connect.go, connectEncodeTimeout).
+func awaitOwnDeadline(ctx context.Context, err error) {
+	if deadline, limited := ctx.Deadline(); limited && errors.Is(err, messages.Deadline) && time.Until(deadline) < 2*time.Millisecond {
+		<-ctx.Done()
 	}
 }
 

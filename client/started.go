@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/elasticcode/flow/messages"
@@ -73,7 +74,8 @@ func (c *Client) Start(ctx context.Context, root *tree.Part, options ...StartOpt
 	return c.Started(response.Id), nil
 }
 
-// Started takes up a workflow that was started before, here or elsewhere.
+// Started takes up a workflow that was started before, here or elsewhere: by its id, or by that of the call
+// of a saved one or of a function that answered with one.
 func (c *Client) Started(id string) *Started { return &Started{ID: id, client: c} }
 
 // Wait waits for the end, and decodes the result into what v points at; nil: it is not wanted. Errors
@@ -91,7 +93,20 @@ func (s *Started) Wait(ctx context.Context, v any) error {
 
 // State says how it stands, and in Awaits for which events it waits.
 func (s *Started) State(ctx context.Context) (*messages.CallInfo, error) {
-	return s.client.GetCall(ctx, s.ID, false)
+	call, err := s.client.GetCall(ctx, s.ID, false)
+	if err == nil && call.Workflow != "" {
+		if workflow, err := s.client.GetCall(ctx, call.Workflow, false); err == nil { // it may have been dropped
+			call.Awaits = workflow.Awaits
+		}
+	}
+	return call, err
+}
+
+// workflow is the id of the workflow that is meant: the call of a saved one, or of a function that answered
+// with one, has it beside it. If the call cannot be read, the request that follows says why.
+func (s *Started) workflow(ctx context.Context) string {
+	call, _ := s.client.GetCall(ctx, s.ID, false)
+	return cmp.Or(call.GetWorkflow(), s.ID)
 }
 
 // Cancel ends it, with all that is under way of it, and gives the state that was reached.
@@ -101,13 +116,13 @@ func (s *Started) Cancel(ctx context.Context, reason string) (*messages.CallInfo
 
 // Pause holds it back: see PauseWorkflow.
 func (s *Started) Pause(ctx context.Context) error {
-	_, err := s.client.PauseWorkflow(ctx, s.ID)
+	_, err := s.client.PauseWorkflow(ctx, s.workflow(ctx))
 	return err
 }
 
 // Resume lets it go on.
 func (s *Started) Resume(ctx context.Context) error {
-	_, err := s.client.ResumeWorkflow(ctx, s.ID)
+	_, err := s.client.ResumeWorkflow(ctx, s.workflow(ctx))
 	return err
 }
 
@@ -117,13 +132,13 @@ func (s *Started) Answer(ctx context.Context, event string, value any) error {
 	if err != nil {
 		return messages.Errorf(messages.Invalid, "answer", "workflow "+s.ID, "the answer is not JSON: %v", err)
 	}
-	_, err = s.client.Answer(ctx, &messages.AnswerRequest{Id: s.ID, Event: event, Data: &data})
+	_, err = s.client.Answer(ctx, &messages.AnswerRequest{Id: s.workflow(ctx), Event: event, Data: &data})
 	return err
 }
 
 // Refuse refuses an event: its part fails with the reason.
 func (s *Started) Refuse(ctx context.Context, event, reason string) error {
-	_, err := s.client.Answer(ctx, &messages.AnswerRequest{Id: s.ID, Event: event, Refuse: true, Reason: reason})
+	_, err := s.client.Answer(ctx, &messages.AnswerRequest{Id: s.workflow(ctx), Event: event, Refuse: true, Reason: reason})
 	return err
 }
 
@@ -131,7 +146,7 @@ func (s *Started) Refuse(ctx context.Context, event, reason string) error {
 // with Input in place of what came in there. Errors are those of Client.Rerun.
 func (s *Started) Rerun(ctx context.Context, options ...StartOption) (*Started, error) {
 	with := startingWith(options)
-	m := &messages.RerunRequest{Id: s.ID, From: with.from, Key: with.key, SameCode: with.sameCode}
+	m := &messages.RerunRequest{Id: s.workflow(ctx), From: with.from, Key: with.key, SameCode: with.sameCode}
 	if len(with.given) > 0 {
 		data, err := jsonText(with.given[0])
 		if err != nil {

@@ -159,11 +159,15 @@ func (r *Router) ended(ctx context.Context, t task, last error) error {
 	if why, remedy := r.config.Unserved(t.group); why != "" {
 		return t.unserved(why, remedy)
 	}
-	reason := "no answer in time"
-	if last != nil && !errors.Is(last, ctx.Err()) {
+	reason, hint := "no answer in time", "what was sent may go on or have been done, and can be sent again with the same key or id"
+	failed := last != nil && !errors.Is(last, ctx.Err())
+	if failed {
 		reason += "; the last try: " + last.Error()
 	}
-	return messages.Errorf(messages.Deadline, t.op, t.subject(), "%s", reason).WithHint("`flowcli network` shows groups without a leader; what was sent may have been done, and can be sent again with the same key or id")
+	if _, led := r.Leader(t.group); failed || !led {
+		hint = "`flowcli network` shows groups without a leader; " + hint
+	}
+	return messages.Errorf(messages.Deadline, t.op, t.subject(), "%s", reason).WithHint("%s", hint)
 }
 
 func leaderIn(err error) messages.NodeID {

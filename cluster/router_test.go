@@ -160,7 +160,7 @@ func TestDeadlineSaysWhatWentWrong(t *testing.T) {
 	}
 	// The node that led when time was up knows that the call was accepted.
 	answer, err := w.nodes["n0"].router.Call(within(t, 50*time.Millisecond), &messages.Enqueue{Id: id.Bytes()})
-	if !errors.Is(err, messages.Deadline) || answer.GetIndex() == 0 {
+	if !errors.Is(err, messages.Deadline) || answer.GetIndex() == 0 || strings.Contains(err.Error(), "without a leader") {
 		t.Errorf("call: %v, %v", err, answer)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

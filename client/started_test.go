@@ -1,0 +1,75 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+)
+
+// The call of a saved workflow, and the workflow beside it.
+const savedCall, itsWorkflow = "call", "workflow"
+
+func (s *node) GetCall(_ context.Context, r *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	if r.Msg.Id == savedCall {
+		return connect.NewResponse(&messages.CallInfo{Id: savedCall, Workflow: itsWorkflow}), nil
+	}
+	return connect.NewResponse(&messages.CallInfo{Id: r.Msg.Id, IsWorkflow: true, Awaits: []*messages.Awaited{{Event: "approved"}}}), nil
+}
+
+func steered[M any](id string, answer *M) (*connect.Response[M], error) {
+	if id != itsWorkflow {
+		return nil, wire(messages.Errorf(messages.Invalid, "steer", id, "it is no workflow"))
+	}
+	return connect.NewResponse(answer), nil
+}
+
+func (workflows) Pause(_ context.Context, r *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return steered(r.Msg.Id, &messages.CallInfo{})
+}
+
+func (w workflows) Resume(ctx context.Context, r *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return w.Pause(ctx, r)
+}
+
+func (workflows) Answer(_ context.Context, r *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return steered(r.Msg.Id, &messages.CallInfo{})
+}
+
+func (workflows) Rerun(_ context.Context, r *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error) {
+	return steered(r.Msg.Id, &messages.SubmitResponse{})
+}
+
+func TestACallIsFollowedToItsWorkflow(t *testing.T) {
+	c, ctx := connectTo(t, client.Options{}, start(t, newNetwork())), within(t, 10*time.Second)
+	for _, id := range []string{savedCall, itsWorkflow} {
+		s := c.Started(id)
+		_, rerun := s.Rerun(ctx)
+		if err := errors.Join(s.Pause(ctx), s.Resume(ctx), s.Answer(ctx, "approved", 1), s.Refuse(ctx, "approved", "no"), rerun); err != nil {
+			t.Errorf("%s: %v", id, err)
+		}
+		if state, err := s.State(ctx); err != nil || state.Id != id || len(state.Awaits) != 1 {
+			t.Errorf("%s stands as %v, %v", id, state, err)
+		}
+	}
+}
+
+// TestOnesOwnDeadlineIsThatOfTheContext, also when the node, which was told it, reports it first.
+func TestOnesOwnDeadlineIsThatOfTheContext(t *testing.T) {
+	n := start(t, newNetwork())
+	n.before = func(ctx context.Context, _ *messages.RunRequest) error {
+		<-ctx.Done()
+		return messages.Errorf(messages.Deadline, "call", "", "no answer in time")
+	}
+	c := connectTo(t, client.Options{}, n)
+	for range 50 {
+		if _, err := c.Run(within(t, 10*time.Millisecond), "echo", 1); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+	}
+}
