@@ -24,6 +24,9 @@ func (f *fake) ListCommits(context.Context, *connect.Request[messages.ListCommit
 }
 
 func (f *fake) PreviewSchedule(_ context.Context, r *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	if r.Msg.Cron == "nightly" || r.Msg.Timezone == "Mars" {
+		return nil, messages.Errorf(messages.Invalid, "preview", "schedule", "it means nothing")
+	}
 	return connect.NewResponse(&messages.ScheduleInfo{Cron: r.Msg.Cron, Next: []int64{1_798_435_800_000_000}}), nil
 }
 

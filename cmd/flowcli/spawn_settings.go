@@ -11,8 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+	"github.com/elasticcode/flow/messages/rate"
 )
 
 // settingFlags are the flags of sockets that a function's @task(…) stands for.
@@ -95,6 +98,9 @@ func (s *spawning) readSettings(ctx context.Context, found *messages.InspectResp
 		if s.now[f.Name], err = settingsIn(f.Name, f.Source); err != nil {
 			return err
 		}
+		if err := s.checkSettings(ctx, f.Name, s.now[f.Name].socket); err != nil {
+			return err
+		}
 	}
 	if _, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name); errors.Is(err, messages.NotFound) {
 		return nil
@@ -103,6 +109,27 @@ func (s *spawning) readSettings(ctx context.Context, found *messages.InspectResp
 		s.before[o.GetTask().GetFunction()], _ = settingsIn(o.Name, o.GetTask().GetSource())
 	})
 	return err
+}
+
+// checkSettings refuses now what the network would refuse when the socket is made: by then the processor runs.
+func (s *spawning) checkSettings(ctx context.Context, function string, said *messages.Socket) error {
+	const op = "read settings of"
+	if said.Cron != "" && said.Interval > 0 {
+		return messages.Errorf(messages.Invalid, op, function, "it has a cron line and an interval").WithHint("leave one of them out")
+	}
+	if _, err := rate.Parse(said.Ratelimit); err != nil && said.Ratelimit != "0" {
+		return messages.Errorf(messages.Invalid, op, function, "%v", err).WithHint(`write N/s, N/m or N/h, like rate="100/s"`)
+	}
+	if said.Cron == "" && said.Timezone == "" {
+		return nil
+	}
+	_, err := client.Ask(ctx, s.net, messagesconnect.ObjectsClient.PreviewSchedule,
+		&messages.PreviewScheduleRequest{Cron: firstOf(said.Cron, "@daily"), Timezone: said.Timezone})
+	var refused *messages.Error
+	if errors.As(err, &refused) && refused.Op == "preview" { // an older node has no previews
+		return messages.Errorf(messages.Invalid, op, function, "%s", refused.Reason).WithHint("%s", refused.Hint)
+	}
+	return nil
 }
 
 // follow has a socket that is there do as the code says.

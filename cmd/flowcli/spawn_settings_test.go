@@ -44,3 +44,18 @@ func TestCodeSaysHowASocketIsSet(t *testing.T) {
 		complains(t, s.run("spawn", "-g", repo, "-m", "my.module", "-n", "proc1"), 2, why)
 	}
 }
+
+func TestWrongSettingsAreRefusedBeforeAnythingIsMade(t *testing.T) {
+	for settings, why := range map[string]string{
+		"cron='nightly'":               "it means nothing",
+		"timezone='Mars'":              "it means nothing",
+		"cron='@daily', interval='5m'": "a cron line and an interval",
+		"rate='10 a second'":           "N/s",
+	} {
+		f := &fake{functions: []string{"do_this"}, sources: map[string]string{"do_this": "@task(" + settings + ")\ndef do_this(): ..."}}
+		complains(t, newShell(t, f).run("spawn", "-g", repo, "-m", "my.module", "-n", "proc1"), 2, "read settings of do_this", why)
+		if _, made := f.find(messages.Kind_KIND_QUEUE, "proc1"); made == nil {
+			t.Errorf("%s: the queue was made", settings)
+		}
+	}
+}
