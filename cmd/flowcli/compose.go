@@ -197,7 +197,11 @@ func (c *cli) readDocument(cmd *cobra.Command, args []string) (string, error) {
 		return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs a file").
 			WithHint("begin with what there is: %s compose export > network.yaml", cmd.Root().Name())
 	}
-	return c.fileText(cmd.Context(), args[0])
+	text, err := c.fileText(cmd.Context(), args[0])
+	if err != nil {
+		return "", err
+	}
+	return withRepositoriesHere(cmd.Context(), args[0], text)
 }
 
 // fileText is the text of a file; - is stdin.

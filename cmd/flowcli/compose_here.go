@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// withRepositoriesHere puts addresses in the place of the paths in a document that count from its file, as
+// "gitrepo: ." does: nodes know no such directory. Lines stay where they are, since the network's refusals
+// name them. What cannot be read is left for the network to refuse.
+func withRepositoriesHere(ctx context.Context, file, text string) (string, error) {
+	var document yaml.Node
+	if yaml.Unmarshal([]byte(text), &document) != nil || len(document.Content) == 0 {
+		return text, nil
+	}
+	lines := strings.Split(text, "\n")
+	paths, addresses := pathsHere(document.Content[0]), map[string]string{}
+	for _, path := range paths {
+		if addresses[path.Value] != "" {
+			continue
+		}
+		top, err := git(ctx, filepath.Join(filepath.Dir(file), path.Value), "rev-parse", "--show-toplevel")
+		if err != nil {
+			return "", messages.Errorf(messages.Invalid, "read", file, "line %d: gitrepo %s, counted from the file, is in no git repository", path.Line, path.Value).
+				WithHint("there: git init && git add . && git commit -m first")
+		}
+		addresses[path.Value] = strconv.Quote(fileURL(top))
+	}
+	for _, path := range slices.Backward(paths) { // a change moves what is behind it in its line
+		if path.Line <= len(lines) {
+			lines[path.Line-1] = replaceScalar(lines[path.Line-1], path, addresses[path.Value])
+		}
+	}
+	return strings.Join(lines, "\n"), nil
+}
+
+// pathsHere are the repositories of a document's processors that are such paths, in the order of the text.
+// An alias follows its anchor.
+func pathsHere(document *yaml.Node) (paths []*yaml.Node) {
+	for _, processor := range under(document, "processors").Content {
+		if repository := under(processor, "gitrepo"); repository.Kind == yaml.ScalarNode && isPathHere(repository.Value) {
+			paths = append(paths, repository)
+		}
+	}
+	return paths
+}
+
+// under is what a mapping has under a key; an empty node if it has nothing there.
+func under(mapping *yaml.Node, key string) *yaml.Node {
+	for i := 1; mapping.Kind == yaml.MappingNode && i < len(mapping.Content); i += 2 {
+		if mapping.Content[i-1].Value == key {
+			return mapping.Content[i]
+		}
+	}
+	return &yaml.Node{}
+}
+
+// replaceScalar replaces a scalar in its line. Its column counts characters from 1, and is that of its
+// anchor if it has one (yaml.v3, scannerc.go, skip; parserc.go, yaml_parser_parse_node).
+func replaceScalar(line string, scalar *yaml.Node, with string) string {
+	quote := map[yaml.Style]string{yaml.SingleQuotedStyle: `'`, yaml.DoubleQuotedStyle: `"`}[scalar.Style]
+	characters := []rune(line)
+	at := min(scalar.Column-1, len(characters))
+	return string(characters[:at]) + strings.Replace(string(characters[at:]), quote+scalar.Value+quote, with, 1)
+}
