@@ -23,7 +23,8 @@ func newDead(c *cli) *cobra.Command {
 	return verbOf("dead", "Look at dead letters, send them again, drop them",
 		`Look at dead letters, change what they are sent again with, send them again or
 drop them. A dead letter is a call that failed or expired, or a message of which
-no call was made. "ls dead" lists them.`,
+no call was made. "ls dead" lists them. In place of an ID, "last" is that of
+yours which died last.`,
 		newDeadShow(c), newDeadEdit(c), newDeadRedrive(c), newDeadDrop(c))
 }
 
@@ -115,7 +116,11 @@ func newDeadShow(c *cli) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		letter, err := net.GetDead(cmd.Context(), id)
+		ids, err := c.lettersMeant(cmd.Context(), net, id)
+		if err != nil {
+			return err
+		}
+		letter, err := net.GetDead(cmd.Context(), ids[0])
 		if err != nil {
 			return err
 		}
@@ -166,7 +171,11 @@ flowcli dead edit --socket pyfi.processors.sample.add_two --type TypeError --set
 		if err != nil {
 			return err
 		}
-		letter, err := net.EditDead(cmd.Context(), id, text)
+		ids, err := c.lettersMeant(cmd.Context(), net, id)
+		if err != nil {
+			return err
+		}
+		letter, err := net.EditDead(cmd.Context(), ids[0], text)
 		if err != nil {
 			return err
 		}
@@ -193,6 +202,9 @@ flowcli dead edit --socket pyfi.processors.sample.add_two --type TypeError --set
 		}
 		net, err := c.connect()
 		if err != nil {
+			return err
+		}
+		if ids, err = c.lettersMeant(cmd.Context(), net, ids...); err != nil {
 			return err
 		}
 		return c.patchDead(cmd.Context(), net, f, ids, request)
@@ -265,6 +277,9 @@ flowcli dead drop --type expired --yes`,
 		}
 		net, err := c.connect()
 		if err != nil {
+			return err
+		}
+		if ids, err = c.lettersMeant(cmd.Context(), net, ids...); err != nil {
 			return err
 		}
 		d := &droppingDead{c: c, net: net, named: len(ids)}

@@ -36,6 +36,9 @@ flowcli dead redrive --all`,
 		if err != nil {
 			return err
 		}
+		if ids, err = c.lettersMeant(cmd.Context(), net, ids...); err != nil {
+			return err
+		}
 		r := &redriving{c: c, net: net, dry: *dry, alone: len(ids) == 1}
 		if len(ids) == 0 {
 			if ids, err = f.inOrder(cmd.Context(), net); err != nil {

@@ -40,6 +40,9 @@ func (f *fake) ListDead(_ context.Context, r *connect.Request[messages.ListDeadR
 }
 
 func (f *fake) GetDead(_ context.Context, r *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error) {
+	if r.Msg.Id == theLast {
+		return nil, messages.Errorf(messages.Invalid, "get", theLast, "it is no id")
+	}
 	return connect.NewResponse(fakeLetter(0)), nil
 }
 
@@ -178,4 +181,17 @@ func TestDeadLettersAreDroppedOnlyWhenThatIsSaid(t *testing.T) {
 	if r := s.run("dead", "drop", "--type", "nosuch", "--yes"); r.code != 0 || !strings.Contains(r.err, "no dead letter is like that") {
 		t.Errorf("a type that none has: exit code %d\n%s", r.code, r.err)
 	}
+}
+
+func TestTheLastDeadLetterNeedsNoID(t *testing.T) {
+	s := newShell(t, socketIn())
+	for _, words := range [][]string{{"show"}, {"edit", "-d", "1"}, {"redrive"}, {"drop", "--yes"}} {
+		line := append([]string{"-o", "json", "dead"}, words...)
+		byID := s.run(append(line, deadID(0))...)
+		if !strings.Contains(byID.out, deadID(0)) && words[0] != "drop" {
+			t.Errorf("%s: %+v", words[0], byID)
+		}
+		wants(t, s.run(append(line, "last")...), 0, byID.out)
+	}
+	complains(t, s.run("--user", "ann", "dead", "drop", "last", "--yes"), 3, "of ann", "flowcli ls dead")
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -60,13 +61,9 @@ func isOnError(call *messages.CallInfo) bool {
 
 // lastCall is the last that somebody sent: not what a plug, a step or a function made of it.
 func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bool) (string, error) {
-	who, err := c.known(ctx)
+	owner, err := c.sender(ctx)
 	if err != nil {
 		return "", err
-	}
-	owner := c.owner()
-	if who != nil {
-		owner = who.User
 	}
 	sent := func(call *messages.CallInfo) bool {
 		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 || isOnError(call) {
@@ -95,6 +92,43 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		return "", messages.Errorf(messages.NotFound, "find the last call", "of "+owner, "there is none among the last %d", lookedThrough).WithHint("flowcli ls calls; flowcli workflow ls")
 	}
 	return last.Id, nil
+}
+
+// sender is the owner of the calls that this user sends.
+func (c *cli) sender(ctx context.Context) (string, error) {
+	who, err := c.known(ctx)
+	if who != nil {
+		return who.User, nil
+	}
+	return c.owner(), err
+}
+
+// lettersMeant gives the IDs of dead letters, of which one may be "last": that of this user's calls which died last.
+func (c *cli) lettersMeant(ctx context.Context, net *client.Client, given ...string) ([]string, error) {
+	at := slices.Index(given, theLast)
+	if at < 0 {
+		return given, nil
+	}
+	owner, err := c.sender(ctx)
+	if err != nil {
+		return nil, err
+	}
+	request := &messages.ListDeadRequest{Rows: messages.MaxDead}
+	for looked := 0; looked < lookedThrough; looked += messages.MaxDead {
+		page, err := net.ListDead(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		for _, letter := range page.Letters {
+			if letter.Call.Owner == owner {
+				return slices.Replace(slices.Clone(given), at, at+1, letter.Call.Id), nil
+			}
+		}
+		if request.PageToken = page.NextPageToken; request.PageToken == "" {
+			break
+		}
+	}
+	return nil, messages.Errorf(messages.NotFound, "find the last dead letter", "of "+owner, "there is none").WithHint("those of all: flowcli ls dead")
 }
 
 // newestCall is the newest that fits among the last calls, or workflows; nil: none does.
