@@ -22,6 +22,7 @@ type dialogue struct {
 	marks     marks
 	completes func(d *Done, of sent, fresh bool) // adds to an answer what did not come with it; fresh: it is the first of those read together
 	together  bool                               // works run side by side, and are answered as they end
+	fewMarks  bool                               // marks cost the worker system calls, which a work that stays spares it
 
 	mu     sync.Mutex
 	next   uint64 // sequence number of the next work
@@ -38,6 +39,7 @@ type sent struct {
 	call     messages.CallID
 	attempt  uint32
 	begun    bool
+	stays    bool // it cannot be taken back
 	recalled bool // it will not begin, and nobody waits for it
 	aborted  bool // of those side by side: it was told to end
 }
@@ -47,7 +49,8 @@ type sent struct {
 // before the module is imported.
 func (d *dialogue) Send(works ...Work) error {
 	for i := range works {
-		if w := &works[i]; w.Tracking.IsZero() {
+		w := &works[i]
+		if w.stays = false; w.Tracking.IsZero() {
 			w.Tracking = w.Call
 		}
 	}
@@ -56,10 +59,13 @@ func (d *dialogue) Send(works ...Work) error {
 	if d.over {
 		return refused(works, messages.Unavailable, "the worker has ended")
 	}
+	if d.fewMarks && len(works) > 0 && len(d.sent) == 0 && d.next > 0 {
+		works[0].stays = true // the worker has answered all before, so this waits neither for a call nor for the import
+	}
 	room := min(len(works), MaxSent-(len(d.sent)-d.taken))
 	n, err := d.requests(d.next, works[:room])
 	for _, w := range works[:n] {
-		d.sent = append(d.sent, sent{seq: d.next, call: w.Call, attempt: w.Attempt})
+		d.sent = append(d.sent, sent{seq: d.next, call: w.Call, attempt: w.Attempt, stays: w.stays})
 		d.next++
 	}
 	if err == nil && room < len(works) {

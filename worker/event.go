@@ -12,6 +12,8 @@ type Work struct {
 	Socket    string // its name, which the code can read as FLOW_SOCKET
 	Tracking  messages.CallID
 	Trace     string // its place in a trace, which the code can read as TRACEPARENT; empty: it is not traced
+
+	stays bool // it is never taken back; Send decides that
 }
 
 // Event is what a worker tells: Ready, Begun, Done or Exited. All events of a

@@ -27,6 +27,7 @@ const (
 	frameHello byte = 2 // to the worker, first: what to import, as JSON
 
 	frameCancel byte = 3 // to a worker whose calls run side by side: ends one; its sequence number
+	frameStays  byte = 4 // as frameCall, of a call that is never taken back: the worker need not look at the marks
 
 	frameReady  byte = 1 // from the worker: the module is imported
 	frameBegun  byte = 2 // sequence number
@@ -117,7 +118,11 @@ func appendCall(b []byte, seq uint64, w *Work) ([]byte, error) {
 		target += 1 + len(w.Trace)
 	}
 	b = slices.Grow(b, 4+callHeader+target+w.Arguments.Inline()+32)
-	b = append(b, 0, 0, 0, 0, frameCall) // the length comes last
+	kind := frameCall
+	if w.stays {
+		kind = frameStays
+	}
+	b = append(b, 0, 0, 0, 0, kind) // the length comes last
 	b = binary.BigEndian.AppendUint64(b, seq)
 	b = w.Call.Append(b)
 	b = w.Tracking.Append(b)

@@ -32,7 +32,7 @@ func dialogueOf(t *testing.T) (requests [][]byte) {
 	for i, w := range []Work{
 		work("a", "same", `1`), work("b", "same", `{"é":[1.5,null,true,9223372036854775809]}`), work("c", "same", `x="by name"`), work("d", "says"), work("e", "nothing"),
 	} {
-		w.Tracking = w.Call
+		w.Tracking, w.stays = w.Call, i == 2
 		frame, err := appendCall(nil, uint64(i)+1<<33, &w)
 		if err != nil {
 			t.Fatal(err)

@@ -27,13 +27,13 @@ const visible = 100 * time.Microsecond
 func (d *dialogue) Recall() (works int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if n := len(d.sent); n == 0 || d.sent[n-1].begun || d.sent[n-1].recalled {
+	if n := len(d.sent); n == 0 || d.sent[n-1].begun || d.sent[n-1].stays || d.sent[n-1].recalled {
 		return 0
 	}
 	d.marks.recall(d.next)
 	time.Sleep(visible)
 	below := d.marks.begun()
-	for i := len(d.sent) - 1; i >= 0 && d.sent[i].seq >= below && !d.sent[i].recalled; i-- {
+	for i := len(d.sent) - 1; i >= 0 && d.sent[i].seq >= below && !d.sent[i].stays && !d.sent[i].recalled; i-- {
 		d.sent[i].recalled = true
 		works++
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -128,6 +129,43 @@ func TestWhatWasTakenBackTakesNoRoom(t *testing.T) {
 		}
 		if n := p.Recall(); n != len(works) {
 			t.Fatalf("%d were taken back, want %d", n, len(works))
+		}
+	}
+}
+
+// TestAWorkThatStaysRuns, though those behind it are taken back before the worker has come to any.
+func TestAWorkThatStaysRuns(t *testing.T) {
+	fifo := filepath.Join(t.TempDir(), "fifo")
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := inNodeJS(t, `const fs = require('node:fs'), ran = []
+exports.holdLater = fifo => void setImmediate(() => fs.readFileSync(fifo))
+exports.note = n => void ran.push(n); exports.told = () => ran`)
+	expect[Ready](s)
+	s.send("holdLater", strconv.Quote(fifo))
+	expect[Begun](s)
+	expect[*Done](s)
+	holds, err := os.OpenFile(fifo, os.O_WRONLY, 0) // returns once the worker reads it
+	if err != nil {
+		t.Fatal(err)
+	}
+	for n := range 3 {
+		s.send("note", strconv.Itoa(n))
+	}
+	if n := s.Recall(); n != 2 {
+		t.Errorf("%d were taken back, want 2", n)
+	}
+	told := s.send("told")
+	if err := holds.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for {
+		if d, done := expect[Event](s).(*Done); done && d.Call == told {
+			if string(d.Result) != "[0]" {
+				t.Errorf("what has run is %s", d.Result)
+			}
+			return
 		}
 	}
 }

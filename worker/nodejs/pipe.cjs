@@ -8,7 +8,7 @@ const REQUESTS = 3;
 const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // what a pipe holds
-const HELLO = 2;
+const [HELLO, STAYS] = [2, 4];
 const [READY, BEGUN, RESULT, DONE, LEFT] = [1, 2, 3, 4, 5];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT] = [1, 2, 5, 6];
 const IDS = 36; // bytes of an id
@@ -57,6 +57,7 @@ class Requests {
     // The call that was taken lies from begin to end, its arguments from values on; what has been read ends at filled.
     this.begin = this.values = this.end = this.filled = 0;
     this.seq = 0;
+    this.stays = false; // the node will not take it back
     /** @type {Target} */
     this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '' };
   }
@@ -101,6 +102,7 @@ class Requests {
     const { view, end: at } = this;
     if (at + 4 > this.filled || at + 4 + view.getUint32(at) > this.filled) return false;
     this.begin = at;
+    this.stays = view.getUint8(at + 4) === STAYS;
     this.values = at + TARGET + view.getUint32(at + TARGET - 4);
     this.end = at + 4 + view.getUint32(at);
     this.seq = view.getUint32(at + SEQ) * 2 ** 32 + view.getUint32(at + SEQ + 4); // below 2**53 for longer than a worker lives

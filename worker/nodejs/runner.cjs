@@ -58,6 +58,9 @@ class Runner {
     this.ending = false;
     /** Is there once functions need the event loop. @type {import('node:net').Socket | null} */
     this.socket = null;
+    // Resources are listed after each call, and to name these two costs a tenth of one. Only those that keep the
+    // loop alive are listed (https://nodejs.org/api/process.html#processgetactiveresourcesinfo); a file has no unref.
+    for (const stream of [process.stdout, process.stderr]) stream.unref?.();
     this.resources = process.getActiveResourcesInfo().length;
     /** What ends the running call from outside. @type {((error: unknown) => void) | null} */
     this.interrupt = null;
@@ -130,7 +133,7 @@ class Runner {
     const { requests } = this;
     while (begun || requests.take()) {
       if (!begun) {
-        begun = this.live.begins(requests.seq);
+        begun = this.begins();
         pipe.writeBegun(begun, requests.seq);
         if (!begun) continue;
       }
@@ -144,13 +147,18 @@ class Runner {
     this.socket?.resume();
   }
 
+  /** Says whether the call that was taken may begin. */
+  begins() {
+    return this.requests.stays || this.live.begins(this.requests.seq);
+  }
+
   /** Answers the running call, and says whether the next one begins. @param {Answer} answer */
   tell(answer) {
     const { requests } = this;
     const { seq } = requests;
     this.log.seq = null;
     const more = !this.ending && requests.take();
-    const begun = more && this.live.begins(requests.seq);
+    const begun = more && this.begins();
     pipe.writeAnswer(seq, answer, begun);
     if (more && !begun) pipe.writeBegun(false, requests.seq);
     if (this.ending) exit(0);
