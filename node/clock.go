@@ -39,9 +39,10 @@ func (c *clock) look(ahead time.Duration, known bool) string {
 
 // heedClock looks at the clocks, and says what is wrong with this node's.
 func (n *Node) heedClock(c *clock) string {
-	n.store.HeedClock()
+	ahead, known := n.gossip.ClockAhead()
+	n.store.HeedClock(ahead, known)
 	before := c.trouble
-	now := c.look(n.gossip.ClockAhead())
+	now := c.look(ahead, known)
 	if now == before {
 		return now
 	}

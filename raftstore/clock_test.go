@@ -42,14 +42,14 @@ func TestTimeOfALogGoesOnWhereTheClockIsBehindIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		applied := time.Now().Add(24 * time.Hour).UnixMicro() // by a leader whose clock was a day ahead
 		l := &logTime{clock: newClock(time.Now), applied: func() int64 { return applied }}
-		first := l.now()
+		first := l.stamp()
 		if first != applied {
 			t.Fatalf("it begins %d µs from where it was", first-applied)
 		}
 		last := first
 		for range 80 {
 			time.Sleep(time.Second)
-			now := l.now()
+			now := l.stamp()
 			if now <= last {
 				t.Fatalf("it stands still at %d", now)
 			}
@@ -59,8 +59,57 @@ func TestTimeOfALogGoesOnWhereTheClockIsBehindIt(t *testing.T) {
 			t.Errorf("in 80 s it went on by %v", gone)
 		}
 		time.Sleep(8 * 24 * time.Hour)
-		if now := time.Now().UnixMicro(); l.now() != now {
-			t.Errorf("the clock has not caught up: %v", time.Duration(l.now()-now)*time.Microsecond)
+		if now := time.Now().UnixMicro(); l.stamp() != now {
+			t.Errorf("the clock has not caught up: %v", time.Duration(l.stamp()-now)*time.Microsecond)
+		}
+	})
+}
+
+func TestAClockThatOthersFoundWrongIsNotBelieved(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, atStart := range map[string]time.Duration{"it leaps": 0, "the node starts with it": day} {
+		synctest.Test(t, func(t *testing.T) {
+			wall := &set{atStart}
+			c := newClock(wall.now)
+			for i, step := range []struct {
+				by, found   time.Duration
+				known       bool
+				after, want time.Duration
+			}{
+				{day, day, true, 0, 0},
+				{day, day, true, 2 * leapStands, 0},
+				{day, 0, false, 2 * leapStands, 0}, // the others are gone
+				{0, 0, false, 0, 0},
+				{day, 0, false, leapStands, day}, // a new leap, of which nobody can tell
+				{2 * day, day, true, 2 * leapStands, day},
+				{2 * day, 0, true, 0, 2 * day}, // the others' were set too
+			} {
+				wall.by = step.by
+				c.compare(step.found, step.known)
+				time.Sleep(step.after)
+				if got := c.Now().Sub(time.Now().Round(0)); got != step.want {
+					t.Errorf("%s, step %d: %v off, want %v", name, i, got, step.want)
+				}
+			}
+		})
+	}
+}
+
+// TestOnlyTheLogHoldsALogsTimeAhead: not a look at a wrong clock, and not an entry that was never committed.
+func TestOnlyTheLogHoldsALogsTimeAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		applied := time.Now().UnixMicro()
+		for name, before := range map[string]func(*logTime){
+			"a look":       func(l *logTime) { l.read(false) },
+			"a lost entry": func(l *logTime) { l.stamp(); l.anew() },
+		} {
+			wall := &set{24 * time.Hour}
+			l := &logTime{clock: newClock(wall.now), applied: func() int64 { return applied }}
+			before(l)
+			wall.by = 0
+			if got := l.stamp(); got != applied {
+				t.Errorf("after %s the next entry is %v ahead", name, time.Duration(got-applied)*time.Microsecond)
+			}
 		}
 	})
 }

@@ -46,7 +46,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		return nil, errors.Join(err, g.layer.close(), g.closeStores())
 	}
 	g.time = &logTime{clock: s.clock, applied: func() int64 { return g.applier.at().time }}
-	g.batcher = startBatcher(g.time.now, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
+	g.batcher = startBatcher(g.time.stamp, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
 	go g.supervise()
 	return g, nil
 }

@@ -18,10 +18,10 @@ const (
 	slowest = time.Second
 )
 
-// sample is how far another node's clock was ahead of this node's.
+// sample is what another node's clock showed. It stays true when this node's is set.
 type sample struct {
-	ahead time.Duration
-	at    time.Time
+	theirs time.Time
+	at     time.Time // by the time that has passed since, no one sets a clock
 }
 
 // AckPayload gives whoever pings this node its clock.
@@ -42,7 +42,7 @@ func (t *table) NotifyPingComplete(other *memberlist.Node, trip time.Duration, p
 	theirs := time.UnixMicro(int64(binary.BigEndian.Uint64(payload))).Add(trip / 2)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.clocks[messages.NodeID(g.GetNode().GetId())] = sample{theirs.Sub(t.now().Round(0)), time.Now()}
+	t.clocks[messages.NodeID(g.GetNode().GetId())] = sample{theirs, time.Now()}
 }
 
 // ClockAhead is how far this node's clock is ahead of the median of all clocks
@@ -64,7 +64,7 @@ func (t *table) clockAhead() (ahead time.Duration, known bool) {
 		case time.Since(s.at) > sampleAge:
 			delete(t.clocks, id)
 		case living[id]:
-			all = append(all, s.ahead)
+			all = append(all, s.theirs.Add(time.Since(s.at)).Sub(t.now()))
 		}
 	}
 	if len(all) < 3 {
