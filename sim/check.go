@@ -40,6 +40,7 @@ var terminal = []string{"finished", "failed", "cancelled", "expired"}
 // checkCalls follows each call from its acceptance.
 func checkCalls(h History) (out []Violation) {
 	ids, keys, ends, wants := map[string]string{}, map[string]string{}, map[string]string{}, map[string]string{}
+	lost := map[string]bool{}
 	for _, e := range h {
 		f := strings.SplitN(e.Line, " ", 4)
 		switch {
@@ -56,6 +57,7 @@ func checkCalls(h History) (out []Violation) {
 			ids[key], keys[id] = id, key
 		case f[0] == "unread" && len(f) >= 3 && strings.HasPrefix(f[2], "NOT_FOUND"):
 			out = append(out, Violation{promiseAccepted, e.At, fmt.Sprintf("call %s of key %s is not found", f[1], keys[f[1]])})
+			lost[f[1]] = true
 		case f[0] == "read" && len(f) >= 3 && slices.Contains(terminal, f[2]):
 			end := strings.Join(f[2:], " ")
 			if before, ok := ends[f[1]]; ok && before != end {
@@ -70,13 +72,13 @@ func checkCalls(h History) (out []Violation) {
 			out = append(out, Violation{promiseTerminal, e.At, fmt.Sprintf("call %s was %s and is %s again", f[1], ends[f[1]], f[2])})
 		}
 	}
-	return append(out, unended(h, ends)...)
+	return append(out, unended(h, ends, lost)...)
 }
 
-// unended are accepted calls that nobody saw end.
-func unended(h History, ends map[string]string) (out []Violation) {
+// unended are accepted calls that nobody saw end, and that were not told as lost.
+func unended(h History, ends map[string]string, lost map[string]bool) (out []Violation) {
 	for _, e := range h {
-		if f := strings.Fields(e.Line); f[0] == "accepted" && len(f) == 3 && ends[f[2]] == "" {
+		if f := strings.Fields(e.Line); f[0] == "accepted" && len(f) == 3 && ends[f[2]] == "" && !lost[f[2]] {
 			out = append(out, Violation{promiseLive, h[len(h)-1].At, fmt.Sprintf("call %s of key %s, accepted at %.3f s, has not ended", f[2], f[1], float64(e.At)/1e9)})
 		}
 	}

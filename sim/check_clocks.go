@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 )
@@ -20,17 +21,31 @@ const (
 // checkClocks looks for the first entry of a group whose time is far ahead. Of one or two
 // clocks nobody can say which is wrong: those are not judged.
 func checkClocks(all []done, h History) []Violation {
-	for _, d := range all {
-		ahead := time.Duration(d.now)*time.Microsecond - time.Duration(epoch+d.at)
-		if ahead <= mostAhead {
-			continue
-		}
-		if d.at < int64(clocksSeen) || fewest(h, d.at-int64(clocksSeen), d.at) < leastVoters {
-			return nil
-		}
-		return []Violation{{promiseClocks, d.at, fmt.Sprintf("an entry is stamped with a time that is %s ahead", ahead.Round(time.Second))}}
+	d, ahead, found := firstAhead(all)
+	if !found || d.at < int64(clocksSeen) || fewest(h, d.at-int64(clocksSeen), d.at) < leastVoters {
+		return nil
 	}
-	return nil
+	return []Violation{{promiseClocks, d.at, fmt.Sprintf("an entry is stamped with a time that is %s ahead", ahead.Round(time.Second))}}
+}
+
+func firstAhead(all []done) (first done, ahead time.Duration, found bool) {
+	for _, d := range all {
+		if ahead := time.Duration(d.now)*time.Microsecond - time.Duration(epoch+d.at); ahead > mostAhead {
+			return d, ahead, true
+		}
+	}
+	return done{}, 0, false
+}
+
+// never is the moment of what has not happened.
+const never int64 = math.MaxInt64
+
+// withoutAged leaves out the records that were missed after a log had followed a wrong clock: by its
+// time they were days old, and retention has dropped them.
+func withoutAged(broken []Violation, leapt int64) []Violation {
+	return slices.DeleteFunc(broken, func(v Violation) bool {
+		return v.At >= leapt && (v.Promise == promiseAccepted || v.Promise == promiseRecords || v.Promise == promiseWorkflows)
+	})
 }
 
 // fewest is how many nodes ran at least, all the time from one moment to another.

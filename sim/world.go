@@ -125,7 +125,9 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 		m.kill()
 		w.record(m.name, m.boots, fmt.Sprintf("memory %d", m.memory))
 	}
-	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: inOrder(w.broken, Check(w.history), checkCPUs(o, w.script, w.history), checkLogs(w.logs, w.history), checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history)),
+	ofLogs, leapt := checkLogs(w.logs, w.history)
+	broken := inOrder(w.broken, Check(w.history), checkCPUs(o, w.script, w.history), ofLogs, checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history))
+	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: withoutAged(broken, leapt),
 		Faults: w.count, Script: w.script, Simulated: o.For, Took: time.Since(began), machines: w.machines}, ctx.Err()
 }
 
@@ -153,6 +155,9 @@ func (w *World) build() {
 		addresses = append(addresses, m.address().String()+":7460")
 	}
 	clients := w.machine("clients")
+	if w.changesVersion() {
+		clients.env = append(clients.env, [2]string{"SIM_UPGRADES", "1"})
+	}
 	clients.env = append(clients.env, [][2]string{{"SIM_ROLE", "clients"}, {"SIM_NODES", strings.Join(addresses, " ")},
 		{"SIM_CALLERS", strconv.Itoa(w.options.Callers)}, {"SIM_CALLS", strconv.Itoa(w.options.Calls)},
 		{"SIM_UNTIL", strconv.FormatInt(w.until, 10)}, {"SIM_END", strconv.FormatInt(epoch+int64(w.options.For), 10)}}...)

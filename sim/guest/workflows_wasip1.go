@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"time"
@@ -15,6 +16,9 @@ import (
 
 // workflow sends a tree, and tells which: what comes of it is judged by the records.
 func (l load) workflow(ctx context.Context, c *client.Client, way twin.Calls, key string) []string {
+	if !knowsWorkflows(ctx, c) {
+		return nil
+	}
 	document := way.Workflow.Document(l.flow, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	data := strconv.Quote(key)
 	twin.Note(fmt.Sprintf("planned %s %s", key, document))
@@ -30,6 +34,16 @@ func (l load) workflow(ctx context.Context, c *client.Client, way twin.Calls, ke
 		l.cancelStep(ctx, c, r.GetId())
 	}
 	return []string{r.GetId()}
+}
+
+// knowsWorkflows is false while the network is of the release before. A client would wait for the
+// upgrade, which a run may end without.
+func knowsWorkflows(ctx context.Context, c *client.Client) bool {
+	if os.Getenv("SIM_UPGRADES") == "" {
+		return true
+	}
+	network, err := c.Network(ctx)
+	return err == nil && network.GetFeatureLevel() >= messages.LevelWorkflows
 }
 
 // cancelStepOneIn is how often one step of a workflow is cancelled, and not the workflow.
