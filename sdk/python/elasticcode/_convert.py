@@ -93,5 +93,10 @@ def _instance(cls: Any, value: Any) -> Any:
     if issubclass(cls, datetime.timedelta):
         return cls(seconds=value)
     if issubclass(cls, (Decimal, UUID)):
-        return cls(str(value))
+        try:
+            return cls(str(value))
+        except (ValueError, ArithmeticError):  # neither says what it was given
+            raise ValueError(f"it is {value!r}") from None
+    if cls.__name__ == "DataFrame":  # as it was sent: the list of its rows
+        return cls(value)
     return cls(value) if issubclass(cls, (Enum, PurePath)) else value

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
+from datetime import timedelta
 
 _UNITS = {"ms": 0.001, "s": 1, "sec": 1, "second": 1, "m": 60, "min": 60, "minute": 60, "h": 3600, "hr": 3600, "hour": 3600}
 _UNITS.update({"d": 86400, "day": 86400, "w": 7 * 86400, "week": 7 * 86400})
 _PART = re.compile(r"(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*")
 
 
-def seconds(time: float | str) -> float:
+def seconds(time: float | str | timedelta) -> float:
     """Gives seconds of a number of them, or of a text such as 500ms, 90s, 1h30m or 7d."""
+    if isinstance(time, timedelta):
+        return time.total_seconds()
     if not isinstance(time, str):
         return float(time)
     found, whole = _PART.findall(time.lower()), _PART.sub("", time.lower()).strip()

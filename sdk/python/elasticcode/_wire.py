@@ -67,6 +67,7 @@ class Network:
         body = json.dumps(request, ensure_ascii=False).encode("utf-8", "surrogatepass")
         until, pause, failed = time.monotonic() + patience, 0.01, ""
         while True:
+            said = ""  # what a node says tells more than that another is down
             for turn in range(len(self.addresses)):
                 at = (self._first + turn) % len(self.addresses)
                 try:
@@ -79,9 +80,9 @@ class Network:
                     return answer
                 if answer.get("code") != "unavailable":
                     raise refusal(answer, status)
-                failed = str(answer.get("message", ""))
+                said = str(answer.get("message", ""))
             if time.monotonic() + pause > until:
-                raise Unreachable(f"no node could do it for {patience:.0f} s; the last said: {failed}")
+                raise Unreachable(f"no node could do it for {patience:.0f} s: {said}" if said else f"no node answers for {patience:.0f} s: {failed}; see whether one runs there")
             time.sleep(pause)
             pause = min(2 * pause, 1.0)
 

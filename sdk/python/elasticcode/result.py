@@ -125,8 +125,12 @@ class Result(Generic[R]):
     def _local(self) -> bool:
         return isinstance(self._network, _wire.Here)
 
+    def _is_settled(self) -> bool:
+        """Whether its end is known here, without asking."""
+        return self._call is not None or self._error is not None
+
     def done(self) -> bool:
-        return self._call is not None or self._error is not None or self._durable.is_set() and self.state in _ENDS
+        return self._is_settled() or self._durable.is_set() and self.state in _ENDS
 
     def get(self, timeout: float | str | None = None) -> R:
         """Waits for the value, at most for so many seconds or a time such as "10m"; then the call goes on, and one may ask again."""
@@ -308,6 +312,8 @@ class Result(Generic[R]):
 
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
         """Answers an event that it waits for (see wait_for); path names the part if several wait for the same one."""
+        if not isinstance(event, str):
+            raise Refused(f"the event's name comes first, then the value: answer(NAME, {event!r}); awaits has the names")
         self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "data": _values.encode(value)})
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:

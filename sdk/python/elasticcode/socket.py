@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import copy
-import itertools
 import queue
-from collections.abc import Iterable, Iterator, Sequence
+import time
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence, Sized
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
 from . import _batch, _guesses, _values, _wire
@@ -20,6 +21,23 @@ if TYPE_CHECKING:
 else:  # only type checkers need it, and Python 3.9 has none
     P = TypeVar("P")
 R = TypeVar("R")
+
+_SLOW = 0.02  # seconds for an element of a stream's input that count as a wait
+_FAST = 1000  # elements without a wait, after which they are sent together
+
+
+def _take(rest: Iterator[Any], most: int) -> tuple[list[Any], bool]:
+    """Takes elements up to the first that had to be waited for, and says whether one had."""
+    elements, before = [], time.monotonic()
+    for element in rest:
+        elements.append(element)
+        now = time.monotonic()
+        if now - before > _SLOW:
+            return elements, True
+        if len(elements) == most:
+            break
+        before = now
+    return elements, False
 
 
 def _type_name(kind: type[BaseException]) -> str:
@@ -93,7 +111,7 @@ class Socket(Sockets, Generic[P, R]):
         if no_retry is not None:
             kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry
             other._policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in kinds]
-        given = {"key": key, "priority": priority, "tracking": tracking}
+        given = {"key": None if key is None else str(key), "priority": priority, "tracking": tracking}
         other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
         return other
 
@@ -101,24 +119,33 @@ class Socket(Sockets, Generic[P, R]):
         """Calls the function with each element, so many at a time, and gives the values in order, or with ordered=False as they end.
 
         The input may be endless: no more is taken of it than is under way. With errors="collect" a failure is given in the
-        place of its value; else it is raised there, and what is under way goes on.
+        place of its value; else it is raised there, and what is under way goes on. An element of slow input is sent when it
+        comes, and its value is given once the next has come: the input is read in the caller's thread. After a thousand that
+        came without a wait they are sent together, so the last of such a burst go when the next one comes.
         """
         if errors not in ("stop", "collect") or concurrency < 1:
             raise Refused("errors is stop or collect, and concurrency at least 1")
         due: queue.SimpleQueue[Result[Any]] = queue.SimpleQueue()
-        rest, step = elements_of(over), max(1, concurrency // 4)
-        more, under_way = True, 0
+        in_order: deque[Result[Any]] = deque()
+        rest, quarter = elements_of(over), max(1, concurrency // 4)
+        more, under_way, fast = True, 0, _FAST if isinstance(over, Sized) else 0
         while more or under_way:
-            while more and under_way <= concurrency - step:  # a quarter at a time, so that they go together
-                elements = list(itertools.islice(rest, step))
+            while more and under_way <= concurrency - (1 if fast < _FAST else quarter):
+                may_wait = fast < _FAST
+                if may_wait and (in_order[0]._is_settled() if in_order else not due.empty()):
+                    break
+                elements, waited = _take(rest, 1 if may_wait else quarter)  # a quarter at a time, so that they go together
+                fast = 0 if waited else fast + len(elements)
                 more, under_way = bool(elements), under_way + len(elements)
                 for sent in self._submit_all(elements) if more else ():
                     if ordered:
-                        due.put(sent)
+                        in_order.append(sent)
+                        if fast < _FAST:
+                            sent.add_done_callback(lambda _: None)  # so that its end is fetched meanwhile
                     else:
                         sent.add_done_callback(due.put)
             if under_way:
-                result, under_way = _next(due), under_way - 1
+                result, under_way = in_order.popleft() if ordered else _next(due), under_way - 1
                 error = result.exception()
                 if error is None:
                     yield result.get()

@@ -13,7 +13,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import difflib
 import inspect
+import warnings
 import json
 import traceback
 from collections.abc import Coroutine, Iterable, Iterator, Mapping
@@ -219,6 +221,15 @@ def _to_its_end(coroutine: Coroutine[Any, Any, Any]) -> Any:
         return beside.submit(copy_context().run, asyncio.run, coroutine).result()
 
 
+def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:
+    """A stand-in under a mistyped name lets the real function run. It may also be one for a socket that was added by hand."""
+    for name in stand_ins:
+        module, _, function = name.rpartition(".")
+        beside = [other.rpartition(".")[2] for other in found if other.rpartition(".")[0] == module]
+        if name not in found and (near := difflib.get_close_matches(function, beside, 1, 0.7)) and module:
+            warnings.warn(f"the stand-in {name} replaces no function; did you mean {module}.{near[0]}?", stacklevel=5)
+
+
 def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[..., Any]]:
     """Functions under the names that `flowcli spawn` gives their sockets."""
     if isinstance(given, Mapping):
@@ -227,7 +238,13 @@ def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[.
         own = {name: f for name, f in vars(given).items() if callable(f) and not isinstance(f, type) and getattr(f, "__module__", "") == given.__name__}
         return {f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}
     if isinstance(given, (list, tuple)):
-        return {name: f for each in given for name, f in _by_socket(each).items()}
+        found: dict[str, Callable[..., Any]] = {}
+        for each in given:
+            more = _by_socket(each)
+            if isinstance(each, Mapping):
+                _warn_of_typos(more, found)
+            found.update(more)
+        return found
     if inspect.isfunction(given):
         return {f"{given.__module__}.{given.__qualname__}": given}
     raise Refused(f"testing.local takes a module that was imported, a function, a dict of names and functions, or a list of these; not {given!r}")
@@ -264,6 +281,11 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
 
     functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which later ones count.
     """
+    for name, answer in (events or {}).items():
+        if isinstance(answer, BaseException):
+            raise Refused(f"any answer lets the workflow go on: to refuse the event {name}, give testing.Refusal({str(answer)!r})")
+        if callable(answer):
+            raise Refused(f"the second argument has answers to events, and {name} is a function: stand-ins go into a list, testing.local([module, {{{name!r}: …}}])")
     here = Local(_by_socket(functions), events or {})
     before = _wire.use(here)
     try:

@@ -81,7 +81,7 @@ class Tree(Generic[R]):
             raise Refused(f"a workflow takes one value, and got {len(given)}; give a list")
         request: dict[str, Any] = {"workflow": _values.encode(self.document, "the workflow"), "waitFull": True}
         if key:
-            request["key"] = key
+            request["key"] = str(key)
         if given:
             request["data"] = _values.encode(given[0])
         return _batch.send(request)

@@ -12,6 +12,7 @@ from typing import Any, Optional, Union
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from elasticcode import Socket, task, testing  # noqa: E402
+from elasticcode._convert import convert  # noqa: E402
 
 
 class Size(Enum):
@@ -44,6 +45,14 @@ def arrives(value, hint):
 
 
 class Convert(unittest.TestCase):
+    def test_a_text_that_is_no_number_is_named(self):
+        with self.assertRaisesRegex(ValueError, "argument price is no Decimal: it is '1,5'"):
+            convert("1,5", Decimal, "price")
+
+    def test_rows_become_a_table(self):
+        table = type("DataFrame", (list,), {})
+        self.assertIsInstance(convert([{"a": 1}], table, "rows"), table)
+
     def test_values_arrive_as_they_left(self):
         for value, hint in (
             (Order([Line(Decimal("1.10"))], Order([])), Order),

@@ -9,6 +9,7 @@ import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
@@ -24,6 +25,7 @@ from elasticcode import (  # noqa: E402
     RemoteError,
     Result,
     Socket,
+    _time,
     _wire,
     funnel,
     parallel,
@@ -216,6 +218,37 @@ class Calls(unittest.TestCase):
             self.assertIsNone(Socket("x")(1))
         finally:
             _wire.use(before)
+
+    def test_a_stream_does_not_wait_for_more_input_with_a_value_at_hand(self):
+        def slow():
+            yield 1
+            self.fail("the next element was waited for")
+
+        for ordered in (True, False):
+            with testing.local(FUNCTIONS):
+                self.assertEqual(next(Socket("emit_one").stream(slow(), ordered=ordered)), 1)
+
+    def test_a_stand_in_that_would_not_run_is_told_of(self):
+        name = "pyfi.processors.sample.do_this"
+        with self.assertRaisesRegex(Refused, "stand-ins go into a list"), testing.local(sample, {name: lambda _: 1}):
+            pass
+        with self.assertRaisesRegex(Refused, "Refusal"), testing.local(sample, events={"ok": ValueError("no")}):
+            pass
+        with self.assertWarnsRegex(UserWarning, f"did you mean {name}"), testing.local([sample, {"pyfi.processors.sample.do_tihs": print}]):
+            pass
+
+    def test_what_a_node_says_is_told_before_that_another_is_down(self):
+        network = _wire.Network("127.0.0.1:1,127.0.0.1:2")
+        answers = [(503, {"code": "unavailable", "message": "a majority is missing"}), ConnectionRefusedError()]
+        with mock.patch.object(network, "_exchange", side_effect=answers), self.assertRaisesRegex(ConnectionError, "a majority is missing"):
+            network.ask("Tasks/Run", {}, patience=0)
+
+    def test_slips_with_types(self):
+        with testing.local(FUNCTIONS):
+            sent = Socket("emit_one").options(key=17)
+            self.assertEqual((sent._options["key"], _time.seconds(timedelta(minutes=1))), ("17", 60))
+            with self.assertRaisesRegex(Refused, "name comes first"):
+                sent.submit(1).answer(True)
 
     def test_a_stream_keeps_order_and_bounds(self):
         taken = []
