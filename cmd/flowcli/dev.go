@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,7 +39,8 @@ each save; show what becomes of their calls, whoever makes them. It needs a netw
 this machine, and goes on until it is interrupted: the functions stay as they were last.
 
 What .gitignore names is left out, and so are virtual environments. The directory's own
-repository, if it has one, is not touched.`,
+repository, if it has one, is not touched; once you have committed there, "spawn -g ."
+runs that in the place of the saves.`,
 		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
@@ -85,12 +87,11 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 		dir, named = moduleOfFile(dir)
 		module = firstOf(module, named)
 	}
-	cache, err := os.UserCacheDir()
+	store, err := storeOf(dir)
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
 	}
-	sum := sha256.Sum256([]byte(dir))
-	d := &development{c: c, dir: dir, store: filepath.Join(cache, "elasticflow", "dev", hex.EncodeToString(sum[:8])), module: module, prefix: prefix}
+	d := &development{c: c, dir: dir, store: store, module: module, prefix: prefix}
 	if err := os.MkdirAll(d.store, 0o700); err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
 	}
@@ -101,6 +102,32 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 		return nil, err
 	}
 	return d, nil
+}
+
+// storeOf is the repository that has the saves of a directory.
+func storeOf(dir string) (string, error) {
+	cache, err := os.UserCacheDir()
+	sum := sha256.Sum256([]byte(dir))
+	return filepath.Join(cache, "elasticflow", "dev", hex.EncodeToString(sum[:8])), err
+}
+
+// isStore says whether a repository has the saves of some directory.
+func isStore(repository string) bool {
+	return strings.HasPrefix(repository, "file://") && strings.Contains(repository, "/elasticflow/dev/")
+}
+
+// hasSavesOf says whether a repository has the saves of another's directory.
+func hasSavesOf(store, repository string) bool {
+	at, err := url.Parse(repository)
+	if err != nil || at.Host != "" {
+		return false
+	}
+	dir, err := filepath.EvalSymlinks(at.Path)
+	if err != nil {
+		return false
+	}
+	own, err := storeOf(dir)
+	return err == nil && fileURL(own) == store
 }
 
 // moduleOfFile gives the directory of a file's project, above the packages that it lies in, and its name as a module.
@@ -259,7 +286,7 @@ func (d *development) spawn(ctx context.Context) error {
 }
 
 // checkout is where a node has the files of a commit (source/checkout.go), as a traceback names it.
-var checkout = regexp.MustCompile(`[^"(\s]*/checkouts/[0-9a-f]+/[0-9a-f]{40,64}/`)
+var checkout = regexp.MustCompile(`[^"'(\s]*/checkouts/[0-9a-f]+/[0-9a-f]{40,64}/`)
 
 // atHome has a traceback name the files that are edited, which terminals and editors open with a click.
 func (d *development) atHome(text string) string {
@@ -269,6 +296,9 @@ func (d *development) atHome(text string) string {
 // fail tells why a save does not run.
 func (d *development) fail(err error) {
 	reason, hint := sentence(err)
+	if hint == "" && strings.Contains(reason, "No such file") && checkout.MatchString(reason) {
+		hint = "a file that .gitignore names is not there for functions"
+	}
 	d.c.fail(hinted{errors.New(d.atHome(reason)), strings.TrimSuffix(hint, andCommit)})
 }
 

@@ -42,7 +42,7 @@ func fileURL(path string) string { return (&url.URL{Scheme: "file", Path: path})
 // tellUncommitted names what a repository on this machine has that is in no commit: it does not run.
 func (c *cli) tellUncommitted(ctx context.Context, repository string) {
 	path, local := strings.CutPrefix(repository, "file://")
-	if path, err := url.PathUnescape(path); err == nil && local {
+	if path, err := url.PathUnescape(path); err == nil && local && !isStore(repository) {
 		changed, err := git(ctx, path, "-c", "core.quotePath=false", "status", "--porcelain", "--no-renames")
 		if err != nil || changed == "" {
 			return

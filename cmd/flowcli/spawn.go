@@ -114,6 +114,7 @@ type spawning struct {
 	prefix    string   // in front of the sockets' names, with its dot; empty: none
 	prune     bool     // delete sockets without a function
 	terse     bool
+	replaces  bool // a commit takes the place of dev's saves
 	pending   bool // other code serves until the new one has started
 	sockets   []string
 
@@ -175,6 +176,9 @@ func (s *spawning) adopt(cmd *cobra.Command, fields []field) error {
 // The code is looked at first, and the sockets that there are, so that what
 // cannot be done changes nothing.
 func (s *spawning) build(ctx context.Context) ([]string, error) {
+	if err := s.settleSource(ctx); err != nil {
+		return nil, err
+	}
 	found, err := s.net.Inspect(ctx, s.processor.GetProcessor())
 	if err != nil {
 		return nil, err
@@ -254,7 +258,7 @@ func (s *spawning) makeProcessor(ctx context.Context) error {
 // two people happen to choose must not take one's work from the other.
 func (s *spawning) sameCode(there *messages.Object) error {
 	has, wants := there.GetProcessor(), s.processor.GetProcessor()
-	if has.GetModule() == wants.Module && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
+	if s.replaces || has.GetModule() == wants.Module && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
 		return nil
 	}
 	return otherCode{messages.Errorf(messages.Conflict, "spawn", "processor "+there.Name, "it exists, and runs module %s of %s", has.GetModule(), withoutUser(has.GetGitrepo())).
@@ -284,6 +288,9 @@ func withoutUser(repo string) string {
 func (s *spawning) renew(ctx context.Context) error {
 	name := s.processor.Name
 	paths := changedPaths(s.paths)
+	if s.replaces {
+		paths = append(paths, "processor.gitrepo")
+	}
 	if len(paths) > 0 {
 		updated, err := s.net.Update(ctx, &messages.UpdateRequest{
 			Kind: messages.Kind_KIND_PROCESSOR, Name: name, Object: s.processor, Fields: paths,

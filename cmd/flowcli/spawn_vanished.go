@@ -14,14 +14,11 @@ import (
 // because of them. It refuses with the commands that delete them, or deletes
 // them when asked to.
 func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectResponse) error {
-	there, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
+	_, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
 	if errors.Is(err, messages.NotFound) {
 		return nil
 	}
 	if err != nil {
-		return err
-	}
-	if err := s.sameCode(there.Object); err != nil {
 		return err
 	}
 	mine, err := s.socketsThere(ctx)

@@ -1,0 +1,46 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// settleSource makes what a second spawn reads the same as what will run, and says so when that is not the latest commit.
+func (s *spawning) settleSource(ctx context.Context) error {
+	there, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
+	if errors.Is(err, messages.NotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	has, wants := there.Object.GetProcessor(), s.processor.GetProcessor()
+	s.replaces = has.GetModule() == wants.Module && hasSavesOf(has.GetGitrepo(), wants.Gitrepo)
+	if err := s.sameCode(there.Object); err != nil {
+		return err
+	}
+	if isStore(wants.Gitrepo) && !slices.Contains(s.paths, "processor.gitrepo") {
+		s.step("processor %s runs the last save that flowcli dev saw; for what is committed: flowcli spawn -g . -m %s", s.processor.Name, wants.Module)
+	}
+	// A commit goes before a tag, and that before a branch. So one that is named ends those that would hide it.
+	named := false
+	for _, r := range []struct {
+		flag, has string
+		wants     *string
+	}{{"branch", has.GetBranch(), &wants.Branch}, {"gittag", has.GetGittag(), &wants.Gittag}, {"commit", has.GetCommit(), &wants.Commit}} {
+		switch path := "processor." + r.flag; {
+		case slices.Contains(s.paths, path):
+			named = named || *r.wants != ""
+		case named && r.has != "":
+			*r.wants, s.paths = "", append(s.paths, path)
+		default:
+			if *r.wants = r.has; r.has != "" && r.flag != "branch" {
+				s.step("processor %s stays at --%s %s; to follow its branch again: flowcli spawn -n %[1]s --%[2]s ''", s.processor.Name, r.flag, r.has)
+			}
+		}
+	}
+	return nil
+}
