@@ -305,7 +305,7 @@ func (c *cli) sure(cmd *cobra.Command, yes bool, warning string) error {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "nobody is there to be asked").WithHint("say --yes")
 	}
 	fmt.Fprint(c.err, warning+" Go on? [y/N] ")
-	line, err := bufio.NewReader(c.in).ReadString('\n')
+	line, err := bufio.NewReader(interruptible{cmd.Context(), c.in}).ReadString('\n')
 	if word := strings.ToLower(strings.TrimSpace(line)); err == nil && (word == "y" || word == "yes") {
 		return nil
 	}

@@ -90,7 +90,7 @@ func (c *cli) eachLine(ctx context.Context, socket string, f *callFlags, atOnce 
 	r := &lineRun{c: c, flags: f, stream: net.Stream(ctx), request: request, answers: map[uint64]client.Answer{},
 		places: make(chan struct{}, atOnce), sent: make(chan inputLine, atOnce)}
 	defer r.stream.Close()
-	go r.send(ctx) // nothing can interrupt a read from a pipe: it ends with the process at the latest
+	go r.send(ctx)
 	for line := range r.sent {
 		if err := r.print(line); err != nil {
 			return err
@@ -98,10 +98,10 @@ func (c *cli) eachLine(ctx context.Context, socket string, f *callFlags, atOnce 
 		<-r.places
 	}
 	switch {
-	case r.broken != nil:
-		return r.broken
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case r.broken != nil:
+		return r.broken
 	case r.missed > 0:
 		return linesFailed{r}
 	}
@@ -114,7 +114,7 @@ func (r *lineRun) send(ctx context.Context) {
 		return
 	}
 	// Windows' editors and its shell's > write UTF-8 with a mark, and UTF-16.
-	lines := bufio.NewScanner(transform.NewReader(r.c.in, unicode.BOMOverride(transform.Nop)))
+	lines := bufio.NewScanner(transform.NewReader(interruptible{ctx, r.c.in}, unicode.BOMOverride(transform.Nop)))
 	lines.Buffer(nil, maxStdin)
 	number := 0
 	for lines.Scan() {
@@ -161,7 +161,7 @@ func (r *lineRun) print(line inputLine) error {
 	r.lines++
 	if line.bad != nil {
 		return r.miss(line, nil, messages.Errorf(messages.Invalid, "read stdin", "", "it is not JSON: %v", line.bad).
-			WithHint("texts stand in quotes; `jq -R .` makes such lines of plain ones"))
+			WithHint("texts stand in quotes; `jq -R .` makes such lines of plain ones, `jq -c .` of JSON that goes over several lines"))
 	}
 	answer, there := r.answers[line.tag]
 	for ; !there; answer, there = r.answers[line.tag] {

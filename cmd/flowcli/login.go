@@ -107,7 +107,7 @@ func (c *cli) login(ctx context.Context, name string, withToken bool) error {
 		}
 	} else {
 		if name == "" {
-			if name, err = c.askName(); err != nil {
+			if name, err = c.askName(ctx); err != nil {
 				return err
 			}
 		}
@@ -166,13 +166,13 @@ func (c *cli) as(token string) (*client.Client, error) {
 }
 
 // line asks people for a word.
-func (c *cli) askName() (string, error) {
+func (c *cli) askName(ctx context.Context) (string, error) {
 	if !isTerminal(c.in) {
 		return "", messages.Errorf(messages.Invalid, "log in", "", "no name is given").WithHint("flowcli login -u NAME")
 	}
 	fmt.Fprint(c.err, "Name: ")
 	var text string
-	_, err := fmt.Fscanln(c.in, &text)
+	_, err := fmt.Fscanln(interruptible{ctx, c.in}, &text)
 	return text, err
 }
 

@@ -31,7 +31,7 @@ func (c *cli) statements(ctx context.Context, rows int32) error {
 	if typed {
 		c.notef("Statements end with a semicolon. .tables shows what there is, .quit ends.")
 	}
-	lines, text, run := bufio.NewReader(c.in), "", 0
+	lines, text, run := bufio.NewReader(interruptible{ctx, c.in}), "", 0
 	for ask(sqlPrompt); ; {
 		line, end := lines.ReadString('\n')
 		if end != nil && !errors.Is(end, io.EOF) {

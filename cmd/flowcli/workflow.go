@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -84,7 +85,7 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the file of a tree").WithHint("flowcli workflow --help tells what stands in one")
 		}
-		text, err := c.readTree(args[0])
+		text, err := c.readTree(cmd.Context(), args[0])
 		saved := errors.Is(err, messages.NotFound) && !isTreeFile(args[0])
 		if saved {
 			text, err = c.savedTree(cmd.Context(), args[0])
@@ -160,7 +161,7 @@ func (c *cli) comesIn(cmd *cobra.Command, data string) (*string, error) {
 }
 
 // readTree reads a file and gives its tree as JSON. A tree without a name has that of the file.
-func (c *cli) readTree(file string) (string, error) {
+func (c *cli) readTree(ctx context.Context, file string) (string, error) {
 	const op = "read workflow"
 	from := c.in
 	if file != "-" {
@@ -174,7 +175,10 @@ func (c *cli) readTree(file string) (string, error) {
 	if from == nil {
 		return "", messages.Errorf(messages.Invalid, op, file, "there is no stdin")
 	}
-	text, err := io.ReadAll(io.LimitReader(from, tree.MaxBytes+1))
+	text, err := io.ReadAll(io.LimitReader(interruptible{ctx, from}, tree.MaxBytes+1))
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
 	if err != nil {
 		return "", messages.Errorf(messages.Invalid, op, file, "%v", err)
 	}

@@ -38,7 +38,7 @@ flowcli update socket nightly --scheduled --cron "30 2 * * *"`,
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the file of a tree").WithHint("flowcli workflow --help tells what stands in one")
 		}
-		text, err := c.readTree(args[0])
+		text, err := c.readTree(cmd.Context(), args[0])
 		if err != nil {
 			return err
 		}

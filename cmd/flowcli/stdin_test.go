@@ -1,0 +1,27 @@
+package main
+
+import (
+	"context"
+	"testing"
+)
+
+// nobodyTypes is a stdin at which Ctrl-C is pressed, and nothing else.
+type nobodyTypes struct {
+	interrupt func()
+	over      <-chan struct{}
+}
+
+func (n nobodyTypes) Read([]byte) (int, error) {
+	n.interrupt()
+	<-n.over
+	return 0, context.Canceled
+}
+
+func TestCtrlCEndsTheWaitForStdin(t *testing.T) {
+	s := newShell(t, callsIn("finished"))
+	for _, args := range [][]string{{"run", doThis, "--json-lines"}, {"task", "run", "-s", doThis}, {"workflow", "run", "-"}, {"sql"}} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		complains(t, s.runWith(ctx, nobodyTypes{interrupt, t.Context().Done()}, args...), 130, "interrupted")
+		interrupt()
+	}
+}
