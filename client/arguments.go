@@ -11,9 +11,9 @@ import (
 	"github.com/elasticcode/flow/messages/tree"
 )
 
-// Named are arguments by name; as an argument of Run, its members become
+// Named are arguments by name; as an argument of Run or of a step, its members become
 // named ones.
-type Named map[string]any
+type Named = tree.Named
 
 // Request makes the request that runs a socket's function with arguments. Each
 // becomes JSON text: a json.RawMessage goes out as it is, anything else as

@@ -83,7 +83,8 @@ type tries struct {
 	failed  int
 	since   time.Time // when it began to fail
 	waiting time.Duration
-	full    int // nodes that had no room
+	full    int   // nodes that had no room
+	said    error // the latest refusal by a node in this round over all of them
 }
 
 func (c *Client) newTries() *tries { return &tries{c: c, waiting: firstPause} }
@@ -102,8 +103,14 @@ func (t *tries) pause(ctx context.Context, err error) error {
 		t.since = time.Now()
 	}
 	t.failed++
+	if errors.As(err, new(*messages.Error)) {
+		t.said = err
+	}
 	if t.failed%max(1, len(t.c.known())) != 0 {
 		return nil // there is a node that has not been asked
+	}
+	if t.said != nil { // it tells more than that another node is down
+		err, t.said = t.said, nil
 	}
 	wait := t.waiting/2 + rand.N(t.waiting)
 	if most := t.patience(ctx); most > 0 {

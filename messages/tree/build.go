@@ -20,9 +20,28 @@ type Socket string
 // Step calls the socket with the value that comes in, and these arguments after it.
 func (s Socket) Step(args ...any) *Part {
 	p := &Part{Kind: KindStep, Socket: string(s)}
-	p.Args, p.err = texts(args)
+	for _, arg := range args {
+		switch arg := arg.(type) {
+		case Option:
+			arg(p)
+		case Named:
+			for name, value := range arg {
+				written, err := text(value)
+				if p.Named == nil {
+					p.Named = map[string]json.RawMessage{}
+				}
+				p.Named[name], p.err = written, cmp.Or(p.err, err)
+			}
+		default:
+			written, err := text(arg)
+			p.Args, p.err = append(p.Args, written), cmp.Or(p.err, err)
+		}
+	}
 	return p
 }
+
+// Named are arguments by name. They may stand among the arguments of a step, and so may an Option.
+type Named map[string]any
 
 // StepWithoutInput calls the socket with these arguments alone.
 func (s Socket) StepWithoutInput(args ...any) *Part {

@@ -48,6 +48,8 @@ func (c *checker) part(p *Part, path string, depth int) error {
 // wrong says what is wrong with a part itself.
 func (p *Part) wrong(path string) string {
 	switch {
+	case p == nil:
+		return "it is missing"
 	case p.err != nil:
 		return p.err.Error()
 	case len(p.Name) > messages.MaxName:

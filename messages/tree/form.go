@@ -216,7 +216,21 @@ func (f *form) other(name string) *Part {
 	return nil
 }
 
+// elsewhere are words that people bring from other tools, and what stands for each here.
+var elsewhere = map[string]string{
+	"steps": "pipeline", "tasks": "pipeline", "chain": "pipeline", "group": "parallel", "foreach": "map",
+	"kwargs": "named", "retry": "retries", "wait": "sleep", "delay": "sleep",
+}
+
 func unknown(name string) string {
+	switch {
+	case elsewhere[name] != "":
+		return fmt.Sprintf("there is no %q; did you mean %s?", name, elsewhere[name])
+	case name == "cron" || name == "schedule":
+		return fmt.Sprintf("there is no %q; a schedule belongs to the socket of a saved workflow", name)
+	case strings.Contains(name, "."):
+		return fmt.Sprintf("there is no %q; a step with options is written {run: %s, …}", name, name)
+	}
 	known := slices.Concat(common, ofStep, ofList, allKinds, []string{"target", "over", "tuples", "size", "gives"})
 	if n := nearest.Name(name, known); n != "" {
 		return fmt.Sprintf("there is no %q; did you mean %s?", name, n)

@@ -1,0 +1,27 @@
+package tree
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAStepTakesNamedArgumentsAndOptions(t *testing.T) {
+	p := Socket("shop.pay").Step(3, Named{"to": "bob"}, Priority(2))
+	if err := Check(p); err != nil || len(p.Args) != 1 || string(p.Named["to"]) != `"bob"` || p.Priority != 2 {
+		t.Errorf("%+v: %v", p, err)
+	}
+	if err := Check(nil); err == nil {
+		t.Error("no tree was taken for one")
+	}
+}
+
+func TestWordsOfOtherToolsAreAnswered(t *testing.T) {
+	for text, want := range map[string]string{
+		"steps: [a]": "did you mean pipeline?", "{run: a, kwargs: {}}": "did you mean named?",
+		"{run: a, cron: x}": "saved workflow", "shop.pay: {retries: 3}": "{run: shop.pay, …}",
+	} {
+		if _, err := ReadYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
