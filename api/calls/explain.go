@@ -79,6 +79,9 @@ func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explan
 	default:
 		return
 	}
+	if why.Cause == model.Paused && why.State == "running" {
+		return // a workflow that is paused itself: the calls of a paused processor are queued
+	}
 	socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
 	processor, there := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 	p := processor.GetProcessor()
