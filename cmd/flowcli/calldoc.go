@@ -44,6 +44,9 @@ func callDocument(c *messages.CallInfo) document.Object {
 	if p := c.Progress; p != nil {
 		d = append(d, document.Member{Name: "progress", Value: document.Object{{Name: "done", Value: p.Done}, {Name: "total", Value: p.Total}}})
 	}
+	if len(c.Awaits) > 0 {
+		d = append(d, document.Member{Name: "awaits", Value: awaitsDocument(c.Awaits)})
+	}
 	if c.Output != nil {
 		d = append(d, document.Member{Name: "output", Value: json.RawMessage(c.GetOutput())})
 	}
@@ -129,4 +132,17 @@ func hasEnded(c *messages.CallInfo) bool {
 		return true
 	}
 	return false
+}
+
+// awaitsDocument has the events that a workflow waits for.
+func awaitsDocument(awaits []*messages.Awaited) []document.Object {
+	var all []document.Object
+	for _, e := range awaits {
+		d := document.Object{{Name: "event", Value: e.Event}, {Name: "path", Value: e.Path}, {Name: "since", Value: clock(e.Since)}}
+		if e.Until != 0 {
+			d = append(d, document.Member{Name: "until", Value: clock(e.Until)})
+		}
+		all = append(all, d)
+	}
+	return all
 }

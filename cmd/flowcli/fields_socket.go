@@ -21,7 +21,7 @@ var socketFields = []field{
 	{path: "socket.timezone", long: "timezone", form: asZone, usage: "zone of the cron line, like Europe/Berlin (default UTC); a time that its clocks skip comes as soon as they have, one that they show twice comes once"},
 	{path: "socket.interval", long: "interval", short: "i", form: asInterval, usage: "interval of its schedule; a bare number is seconds"},
 	{path: "socket.missed", long: "missed", form: asChoice, choices: []string{"skip", "run_once"}, usage: "what becomes of ticks that nobody was there for: none is made up for (skip), or one call for all of them (default skip)"},
-	{path: "socket.overlap", long: "overlap", form: asChoice, choices: []string{"queue", "skip"}, usage: "while the call of the tick before has not ended, the next one waits (queue) or is left out (default queue)"},
+	{path: "socket.overlap", long: "overlap", form: asChoice, choices: []string{"queue", "skip"}, usage: "while the call of the tick before has not ended, the next one is made all the same (queue; with --ordered it waits for that one) or is left out (default queue)"},
 	{path: "socket.schedule_data", long: "schedule-data", usage: "JSON that the schedule's calls get (default the tick's time, if the function takes an argument)"},
 	{path: "socket.description", long: "description", usage: "what it is for"},
 }

@@ -37,10 +37,11 @@ failed, or from the part that --from names; a call with the arguments that it ha
 		}
 		for _, flag := range []string{"from", "data", "input", "same-code", "wait"} {
 			if cmd.Flag(flag).Changed {
-				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "%s is a call of %s, and no workflow", id, call.Socket).WithHint("flowcli dead --help")
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "%s is a call of %s, and no workflow", id, call.Socket).
+					WithHint("flowcli task result last waits for the call that a rerun made; flowcli dead edit %s changes its arguments before", id)
 			}
 		}
-		if state := stateOf(call); state == "finished" || !hasEnded(call) {
+		if state := stateOf(call); state == "finished" || state == "cancelled" || !hasEnded(call) {
 			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "it is %s, and has not failed", state).WithHint("a new call: flowcli run %s …; those that failed: flowcli ls dead", call.Socket)
 		}
 		sent, err := net.RedriveDead(cmd.Context(), []string{id}, c.asUser)

@@ -4,7 +4,7 @@ import "testing"
 
 // TestACallThatFailedIsRunAgain, as a workflow is.
 func TestACallThatFailedIsRunAgain(t *testing.T) {
-	f := callsIn("finished", "finished", "failed")
+	f := callsIn("finished", "cancelled", "failed")
 	s := newShell(t, f)
 	id := f.calls[2].Id
 	wants(t, s.run("rerun", id), 0, "call of "+id+"\n")
@@ -12,5 +12,6 @@ func TestACallThatFailedIsRunAgain(t *testing.T) {
 	wants(t, s.run("rerun", "last"), 0, "call of "+id+"\n")
 	complains(t, s.run("rerun", id, "--from", "1"), 2, "is a call of", "no workflow")
 	complains(t, s.run("rerun", f.calls[0].Id), 4, "has not failed", "flowcli run "+doThis)
+	complains(t, s.run("rerun", f.calls[1].Id), 4, "it is cancelled")
 	complains(t, s.run("rerun"), 2, "say which one")
 }
