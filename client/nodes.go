@@ -31,6 +31,10 @@ func checkAddress(address string) error {
 // urlOf makes a URL of host:port; URLs stay as they are.
 func urlOf(address string) string {
 	if strings.Contains(address, "://") {
+		// The address of the web UI, as a browser has it, is that of its node.
+		if u, err := url.Parse(address); err == nil && strings.HasPrefix(u.Path+"/", "/ui/") {
+			return u.Scheme + "://" + u.Host
+		}
 		return strings.TrimRight(address, "/")
 	}
 	return "http://" + address

@@ -23,3 +23,11 @@ func TestWhatANodeSaysIsToldBeforeThatAnotherIsDown(t *testing.T) {
 		t.Errorf("it says %v", err)
 	}
 }
+
+func TestTheAddressOfTheWebUIIsThatOfItsNode(t *testing.T) {
+	for given, want := range map[string]string{"http://a:1/ui/calls?x": "http://a:1", "http://ui/flow/": "http://ui/flow"} {
+		if got := urlOf(given); got != want {
+			t.Errorf("%s is read as %s", given, got)
+		}
+	}
+}

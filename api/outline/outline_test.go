@@ -136,3 +136,10 @@ func TestALoopIsShownByItsLatestRound(t *testing.T) {
 ├ 0     sleep 1m
 └ 1     poll  finished, on to round 2  (flowcli workflow show head)`)
 }
+
+func TestTheAnswerToOneOfTwoEqualEventsNamesItsPart(t *testing.T) {
+	r := NewRun(&messages.CallInfo{Id: "w", Awaits: []*messages.Awaited{{Event: "ok", Path: "0"}, {Event: "ok", Path: "1"}}})
+	if _, text := r.answered("ok", "1"); !strings.HasSuffix(text, "answer w ok --path 1") {
+		t.Errorf("it says %q", text)
+	}
+}

@@ -4,6 +4,7 @@ package outline
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -166,7 +167,11 @@ func (r *Run) Steps(path string) (steps []*messages.PartInfo) {
 func (r *Run) answered(event, path string) (state, text string) {
 	for _, e := range r.call.GetAwaits() {
 		if e.Path == path {
-			return "waiting", "waits for an answer: flowcli workflow answer " + r.call.Id + " " + event
+			command := "flowcli workflow answer " + r.call.Id + " " + event
+			if slices.ContainsFunc(r.call.Awaits, func(other *messages.Awaited) bool { return other.Event == event && other.Path != path }) {
+				command += " --path " + path
+			}
+			return "waiting", "waits for an answer: " + command
 		}
 	}
 	for _, e := range r.call.GetEvents() {

@@ -20,18 +20,22 @@ func TestWrongArgumentsGetAHint(t *testing.T) {
 func TestGuessesLeadToWhatIsMeant(t *testing.T) {
 	s := newShell(t, socketIn())
 	for line, says := range map[string]string{
-		"spawn .":                         "flowcli spawn -g .",
-		"spawn orders.py":                 "flowcli spawn -g . -m orders;",
-		"spawn -m orders":                 "flowcli spawn -g . -m orders",
-		"run a.b --name Joe":              "NAME=VALUE",
-		"run a.b --timeuot 1":             "did you mean --timeout?",
-		"run a.b --lines x":               "--json-lines",
-		"schedule ls":                     "flowcli ls schedules",
-		"schedule add x":                  "update socket NAME --scheduled",
-		"workflow approve x":              "workflow answer",
-		"workflow show x 0.3":             "--path 0.3",
-		"workflow run a.yaml b.csv":       "--lines b.csv",
-		"workflow save a.yaml --cron now": "update socket NAME --scheduled",
+		"spawn .":                              "flowcli spawn -g .",
+		"spawn orders.py":                      "flowcli spawn -g . -m orders;",
+		"spawn -m orders":                      "flowcli spawn -g . -m orders",
+		"run a.b --name Joe":                   "NAME=VALUE",
+		"run a.b --timeuot 1":                  "did you mean --timeout?",
+		"run a.b --lines x":                    "--json-lines",
+		"schedule ls":                          "flowcli ls schedules",
+		"schedule add x":                       "update socket NAME --scheduled",
+		"workflow approve x":                   "workflow answer",
+		"workflow stop x":                      "workflow cancel",
+		"workflow delete x":                    "workflow rm",
+		"workflow wait x":                      "task result",
+		"task run -s a.b --json-lines x.jsonl": "< x.jsonl",
+		"workflow show x 0.3":                  "--path 0.3",
+		"workflow run a.yaml b.csv":            "--lines b.csv",
+		"workflow save a.yaml --cron now":      "update socket NAME --scheduled",
 	} {
 		complains(t, s.run(strings.Fields(line)...), 2, says)
 	}

@@ -46,6 +46,10 @@ flowcli task run -s pyfi.processors.sample.add_two --json-lines --concurrency 8 
 			if len(args) == 0 {
 				return nil
 			}
+			if cmd.Flag("socket").Changed {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "it takes no such argument").
+					WithHint("data is given with --data, a file on stdin: < %s", args[0])
+			}
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "the socket is named with -s").
 				WithHint("%s -s %s …, or flowcli run %[2]s …", cmd.CommandPath(), args[0])
 		},

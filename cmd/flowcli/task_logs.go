@@ -36,6 +36,9 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 			return err
 		}
 		if *follow && !c.structured() {
+			if call, err := net.GetCall(cmd.Context(), id, false); err == nil && call.IsWorkflow { // what is wrong, following says
+				c.notef(printsNothing, call.Tracking)
+			}
 			return c.followLogs(cmd.Context(), net, id, *attempt)
 		}
 		logs, err := net.Logs(cmd.Context(), id, *attempt)
@@ -46,7 +49,7 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 			return c.write(logsDocument(logs))
 		}
 		if logs.Call.IsWorkflow {
-			c.notef("a workflow prints nothing itself; what its steps print: flowcli task logs -t %s", logs.Call.Tracking)
+			c.notef(printsNothing, logs.Call.Tracking)
 		}
 		c.printLogs(logs)
 		return nil
@@ -63,6 +66,8 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 	})
 	return cmd
 }
+
+const printsNothing = "a workflow prints nothing itself; what its steps print: flowcli task logs -t %s"
 
 // logsOfMany prints the logs of calls, the oldest first, each under a line that names it.
 func (c *cli) logsOfMany(ctx context.Context, net *client.Client, wanted *wantedCalls, attempt uint32) error {

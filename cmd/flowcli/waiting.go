@@ -172,7 +172,7 @@ func (w *waiting) gaveUp(ctx context.Context, err error, over bool) (*messages.C
 	case w.seen != nil && over:
 		return w.seen, nil
 	case w.seen != nil:
-		return nil, hinted{err, fmt.Sprintf("call %s goes on; get its result with: flowcli task result %s", w.id, w.id)}
+		return nil, hinted{err, fmt.Sprintf("call %s goes on; get its result with: flowcli task result %[1]s; end it with: flowcli task cancel %[1]s", w.id)}
 	case w.request == nil:
 		return nil, hinted{err, "ask again: flowcli task result " + w.id}
 	}
