@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -13,7 +14,14 @@ const (
 	clockRight = time.Second
 	// clockPause is the pause between two looks at the clocks.
 	clockPause = time.Second
+	// clocksWait is how long a node waits, once, for the clocks of two others, which come with gossip's probes.
+	clocksWait = 2 * time.Second
+	// clocksPause is the pause between two looks meanwhile.
+	clocksPause = 20 * time.Millisecond
 )
+
+// leadsNone ends what a node tells the others of its wrong clock.
+const leadsNone = "it leads no group"
 
 // clock judges this node's clock by the others'.
 type clock struct {
@@ -32,7 +40,7 @@ func (c *clock) look(ahead time.Duration, known bool) string {
 		if ahead < 0 {
 			side = "behind"
 		}
-		c.trouble = fmt.Sprintf("its clock is %v %s the others': it leads no group", ahead.Abs().Round(time.Second/10), side)
+		c.trouble = fmt.Sprintf("its clock is %v %s the others': %s", ahead.Abs().Round(time.Second/10), side, leadsNone)
 	}
 	return c.trouble
 }
@@ -54,6 +62,22 @@ func (n *Node) heedClock(c *clock) string {
 	}
 	n.kick()
 	return now
+}
+
+// comparesClocks gives raftstore's Parts.Clocks. The wait is over for good after clocksWait: where only TCP
+// gets through, probes bring no clocks (memberlist, state.go, probeNode).
+func (n *Node) comparesClocks() func(empty bool) (time.Duration, bool) {
+	until := sync.OnceValue(func() time.Time { return time.Now().Add(clocksWait) })
+	return func(empty bool) (time.Duration, bool) {
+		founds := empty && n.self.Boot == 1 // there is nothing yet that could age
+		for {
+			ahead, known := n.gossip.ClockAhead()
+			if known || founds || len(n.alive()) < 3 || n.stopping.Err() != nil || time.Now().After(until()) {
+				return ahead, known
+			}
+			time.Sleep(clocksPause)
+		}
+	}
 }
 
 // unfit says why this node must not lead any group; "": it may.

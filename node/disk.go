@@ -46,6 +46,17 @@ func trouble(diskShort bool, others ...string) string {
 	return strings.Join(slices.DeleteFunc(others, func(s string) bool { return s == "" }), "; ")
 }
 
+// troubled are the living nodes whose trouble has these words.
+func (n *Node) troubled(words string) map[messages.NodeID]bool {
+	all := map[messages.NodeID]bool{}
+	for _, m := range n.gossip.Members() {
+		if m.Alive && strings.Contains(m.Info.GetTrouble(), words) {
+			all[messages.NodeID(m.Info.GetId())] = true
+		}
+	}
+	return all
+}
+
 // roomAt says whether another node lives, and whether it told that its disk is
 // short.
 func (n *Node) roomAt(id messages.NodeID) (lives, short bool) {

@@ -10,8 +10,8 @@ import (
 	"github.com/elasticcode/flow/raftstore"
 )
 
-// relieve hands over a group that this node leads, if the node is drained and a voter is not. Two drained
-// nodes would otherwise pass it back and forth.
+// relieve hands over a group that this node leads, if the node is drained and a voter may lead. Two drained
+// nodes would otherwise pass it back and forth, and so would one with a node whose clock is wrong.
 func (n *Node) relieve(ctx context.Context, group messages.GroupID) error {
 	works := func(id messages.NodeID) bool {
 		works, _ := see(n, func(v kv.View) bool { // without a model no voter is known to work
@@ -24,7 +24,8 @@ func (n *Node) relieve(ctx context.Context, group messages.GroupID) error {
 	if rep == nil || works(n.self.Node) {
 		return nil
 	}
-	heirs := slices.DeleteFunc(rep.Members(), func(m raftstore.Member) bool { return !m.Voter || !works(m.Node) })
+	unfit := n.troubled(leadsNone)
+	heirs := slices.DeleteFunc(rep.Members(), func(m raftstore.Member) bool { return !m.Voter || !works(m.Node) || unfit[m.Node] })
 	if len(heirs) == 0 {
 		return nil
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"strings"
 	"sync"
 	"time"
 
@@ -125,12 +124,8 @@ func (e *elections) lacking() string {
 
 // lacking are the nodes that say so of themselves.
 func (n *Node) lacking() map[messages.NodeID]bool {
-	all := map[messages.NodeID]bool{n.self.Node: n.elections.lacking() != ""}
-	for _, m := range n.gossip.Members() {
-		if m.Alive && strings.Contains(m.Info.GetTrouble(), wentBack) {
-			all[messages.NodeID(m.Info.GetId())] = true
-		}
-	}
+	all := n.troubled(wentBack)
+	all[n.self.Node] = all[n.self.Node] || n.elections.lacking() != ""
 	return all
 }
 

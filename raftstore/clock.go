@@ -81,15 +81,22 @@ func (c *clock) compare(by time.Duration, known bool) {
 // clock has caught up. If it stood still, what is due in a second would be due in a day.
 type logTime struct {
 	clock   *clock
-	applied func() int64 // the largest that this replica knows, microseconds
+	applied func() int64                           // the largest that this replica knows, microseconds
+	others  func(empty bool) (time.Duration, bool) // Parts.Clocks
 
 	mu   sync.Mutex
 	last int64
 	at   time.Time // when it was last
 }
 
-// stamp is the time that a new entry gets.
-func (l *logTime) stamp() int64 { return l.read(true) }
+// stamp is the time that a new entry gets. A clock far ahead of the log tells of a pause, or is wrong:
+// a node that has just started with it may lead before it has heard of another.
+func (l *logTime) stamp() int64 {
+	if applied := l.applied(); l.others != nil && l.clock.Now().UnixMicro()-applied > farAhead.Microseconds() {
+		l.clock.compare(l.others(applied == 0))
+	}
+	return l.read(true)
+}
 
 // read is the log's time at this moment. It is held to that only if an entry gets it: the
 // clock may yet be found wrong.

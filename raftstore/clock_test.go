@@ -113,3 +113,24 @@ func TestOnlyTheLogHoldsALogsTimeAhead(t *testing.T) {
 		}
 	})
 }
+
+func TestOthersAreAskedBeforeALogsTimeLeaps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			name          string
+			paused, wrong time.Duration
+			asked         bool
+		}{
+			{"under load", time.Second, 0, false},
+			{"after a pause", time.Hour, 0, true},
+			{"with a wrong clock", time.Second, 24 * time.Hour, true},
+		} {
+			asked := false
+			l := &logTime{clock: newClock((&set{c.wrong}).now), applied: func() int64 { return time.Now().Add(-c.paused).UnixMicro() },
+				others: func(bool) (time.Duration, bool) { asked = true; return c.wrong, true }}
+			if off := l.stamp() - time.Now().UnixMicro(); off != 0 || asked != c.asked {
+				t.Errorf("%s: the entry is %d µs off; asked: %v", c.name, off, asked)
+			}
+		}
+	})
+}

@@ -75,7 +75,10 @@ type Parts struct {
 	Free  func() uint64    // bytes free on the disk of Config.Dir; nil: never short
 	// Other says whether another node lives, and whether its disk is short; nil:
 	// all live, and none is.
-	Other  func(messages.NodeID) (lives, short bool)
+	Other func(messages.NodeID) (lives, short bool)
+	// Clocks says how far the clock is ahead of the other nodes', before it moves a log's time by more than
+	// a minute; it may wait a moment for that. empty: the log has no time yet. nil: it is not known.
+	Clocks func(empty bool) (ahead time.Duration, known bool)
 	Logger *slog.Logger
 	Name   func(messages.NodeID) string // what people call a node, for the log; nil: its id
 }

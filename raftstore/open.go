@@ -45,7 +45,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		g.events.close()
 		return nil, errors.Join(err, g.layer.close(), g.closeStores())
 	}
-	g.time = &logTime{clock: s.clock, applied: func() int64 { return g.applier.at().time }}
+	g.time = &logTime{clock: s.clock, others: s.parts.Clocks, applied: func() int64 { return g.applier.at().time }}
 	g.batcher = startBatcher(g.time.stamp, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
 	go g.supervise()
 	return g, nil

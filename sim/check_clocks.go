@@ -44,7 +44,13 @@ const never int64 = math.MaxInt64
 // time they were days old, and retention has dropped them.
 func withoutAged(broken []Violation, leapt int64) []Violation {
 	return slices.DeleteFunc(broken, func(v Violation) bool {
-		return v.At >= leapt && (v.Promise == promiseAccepted || v.Promise == promiseRecords || v.Promise == promiseWorkflows)
+		switch v.Promise {
+		case promiseAccepted, promiseRecords, promiseWorkflows, promisePlugs, promiseGates:
+			return v.At >= leapt
+		case promiseBackup, promiseRecovered: // a copy may be read long after it was asked for
+			return leapt != never && (strings.HasSuffix(v.Detail, " is not in it") || strings.Contains(v.Detail, " is missing, "))
+		}
+		return false
 	})
 }
 

@@ -48,3 +48,26 @@ func TestNodesHeedTheirClocksAndDisks(t *testing.T) {
 		t.Error("n3 went on after a sync that failed")
 	}
 }
+
+// TestLeadershipRestsWhereNoVoterWantsIt: one is drained, the clock of another is wrong, and the third is down.
+func TestLeadershipRestsWhereNoVoterWantsIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("`make long` runs it")
+	}
+	t.Parallel()
+	o := Options{Seed: 1, Nodes: 3, For: Settle + 8*time.Second, Callers: 1, Snapshot: DefaultSnapshot, Script: []Event{
+		{At: time.Second, Kind: operationJoin},
+		{At: 2 * time.Second, Kind: operationDrain, Node: 1, For: 6 * time.Second},
+		{At: 3 * time.Second, Kind: faultLeap, Node: 0, Share: 0.5, For: 5 * time.Second},
+		{At: 5 * time.Second, Kind: faultFlush, Node: 2, For: 3 * time.Second},
+	}}
+	leaderships := 0
+	for _, e := range simulate(t, guest(t), o).History {
+		if strings.HasPrefix(e.Line, "leading ") {
+			leaderships++
+		}
+	}
+	if leaderships > 30 {
+		t.Errorf("three groups had %d leaderships", leaderships)
+	}
+}
