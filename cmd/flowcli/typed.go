@@ -16,7 +16,7 @@ type function struct {
 	parameters []literal.Parameter
 }
 
-// functionOf reads the text of a socket's function, for as long as the call itself may take: a word must
+// functionOf reads the text of a socket's function, with the patience of the call itself, and fails without it: a word must
 // not become another value since the network was slow to answer. What is wrong with the socket the call says.
 func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration) (function, error) {
 	f := function{c: c}
@@ -27,13 +27,14 @@ func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration
 	if err != nil {
 		return f, err
 	}
+	if limit > 0 { // with a deadline the client also waits for a node that is only starting, as it does for the call
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit+lookTime)
+		defer cancel()
+	}
 	get := func(kind messages.Kind, name string) (*messages.Object, error) {
-		for {
-			found, err := net.Get(ctx, kind, name)
-			if limit > 0 || !errors.Is(err, messages.Unavailable) || ctx.Err() != nil {
-				return found.GetObject(), err
-			}
-		}
+		found, err := net.Get(ctx, kind, name)
+		return found.GetObject(), err
 	}
 	o, err := get(messages.Kind_KIND_SOCKET, socket)
 	if err == nil && o.GetSocket().GetTask() != "" {
