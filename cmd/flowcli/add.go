@@ -88,6 +88,9 @@ func addCommand(c *cli, t thing) *cobra.Command {
 
 // newObject is the object that add's flags describe.
 func newObject(cmd *cobra.Command, args []string, t thing) (*messages.Object, error) {
+	if len(args) == 0 && flagText(cmd.Flags(), "name") == "" {
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "the new %s needs a name", t.name).WithHint("give it one: -n NAME")
+	}
 	name, err := named(cmd, args)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -176,6 +178,9 @@ const typeRetry = "elasticcode.errors.Retry"
 // goingOn adds to the error of a call how to go on: a workflow runs again from where it failed; and one
 // whose function wanted to be tried again says why it was not.
 func goingOn(call *messages.CallInfo, failed error) error {
+	if file := fileOnlyHere(call.Error); file != "" {
+		return hinted{failed, "a function does not run in this directory, and on its node it needs the whole path: " + file}
+	}
 	if call.IsWorkflow && call.Error.GetType() == "not_a_list" && (call.Error.GetPath() == "" || call.Error.GetPath() == "0") {
 		return hinted{failed, `a list comes in with --data '["a", "b"]', the lines of a file with --lines FILE`} // a rerun would get the same
 	}
@@ -190,6 +195,17 @@ func goingOn(call *messages.CallInfo, failed error) error {
 		return failed
 	}
 	return hinted{failed, fmt.Sprintf("the function asked to be tried again, and its retries are used up: flowcli update socket -n %s --retries 10, or @task(retries=10) in the code", call.Socket)}
+}
+
+// fileOnlyHere is the whole path of a file that a function missed, and that the current directory has; "": there is none.
+func fileOnlyHere(failure *messages.Failure) string {
+	_, quoted, found := strings.Cut(failure.GetMessage(), "No such file or directory: ") // as Python's OSError has it
+	name := strings.Trim(quoted, `'"`)
+	if !found || filepath.IsAbs(name) || !isFileHere(name) {
+		return ""
+	}
+	whole, _ := filepath.Abs(name) // without a current directory there is no hint
+	return whole
 }
 
 // result prints a string raw, so that it can be piped on, all else as JSON.

@@ -83,6 +83,7 @@ func TestDeadLettersAreListed(t *testing.T) {
 	if m := last[*messages.ListDeadRequest](t, s.fake); m.Socket != doThis || m.Type != "ValueError" || m.Since == 0 || m.Rows != 7 {
 		t.Errorf("asked for %v", m)
 	}
+	wants(t, s.run("ls", "dead", "-p", "3", "-i"), 0, deadID(2)+"\n")
 	if r := s.run("ls", "dead", "-p", "3"); !strings.Contains(r.out, deadID(2)) || !strings.Contains(r.out, "message") {
 		t.Errorf("the third page is\n%s", r.out)
 	}

@@ -293,11 +293,18 @@ func (d *development) atHome(text string) string {
 	return checkout.ReplaceAllLiteralString(text, d.dir+string(filepath.Separator))
 }
 
+const ignoredFiles = "a file that .gitignore names is not there for functions"
+
+// lacksFile says whether an error is about a file that the code's directory does not have.
+func lacksFile(reason string) bool {
+	return strings.Contains(reason, "No such file") && checkout.MatchString(reason)
+}
+
 // fail tells why a save does not run.
 func (d *development) fail(err error) {
 	reason, hint := sentence(err)
-	if hint == "" && strings.Contains(reason, "No such file") && checkout.MatchString(reason) {
-		hint = "a file that .gitignore names is not there for functions"
+	if hint == "" && lacksFile(reason) {
+		hint = ignoredFiles
 	}
 	d.c.fail(hinted{errors.New(d.atHome(reason)), strings.TrimSuffix(hint, andCommit)})
 }
@@ -398,6 +405,9 @@ func (d *development) listen(ctx context.Context) {
 			var failure messages.Failure
 			_ = json.Unmarshal([]byte(n.Message), &failure) // one that was cancelled has none
 			d.c.notef("%s %s: %s", n.Socket, n.Outcome, d.atHome(failureText(&failure)))
+			if lacksFile(failure.Message) {
+				d.c.notef("%s %s", d.c.paint(d.c.err, bold, "Hint:"), ignoredFiles)
+			}
 		}
 		return nil
 	})

@@ -100,3 +100,10 @@ func TestAFileIsAModuleOfItsProject(t *testing.T) {
 		t.Errorf("it is %s of %s", module, dir)
 	}
 }
+
+func TestOnlyAFileBesideTheCodeMayBeIgnored(t *testing.T) {
+	const missing = "[Errno 2] No such file or directory: "
+	if !lacksFile(missing+"'/data/source/checkouts/256b9f8d/"+strings.Repeat("e8", 20)+"/cfg.json'") || lacksFile(missing+"'jan.csv'") {
+		t.Error("the hint at .gitignore is for the first, and not for the second")
+	}
+}

@@ -90,22 +90,42 @@ func (c *cli) eachLine(ctx context.Context, socket string, f *callFlags, atOnce 
 	r := &lineRun{c: c, flags: f, stream: net.Stream(ctx), request: request, answers: map[uint64]client.Answer{},
 		places: make(chan struct{}, atOnce), sent: make(chan inputLine, atOnce)}
 	defer r.stream.Close()
+	if c.in != nil && isTerminal(c.in) {
+		c.notef("type a line of JSON for each call, and Ctrl-D to end; %s", linesOfAFile)
+	}
 	go r.send(ctx)
 	for line := range r.sent {
-		if err := r.print(line); err != nil {
-			return err
+		if err = r.print(line); err != nil {
+			break
 		}
 		<-r.places
 	}
 	switch {
+	case ctx.Err() != nil && len(r.places) > 0:
+		return hinted{ctx.Err(), r.goesOn(socket)}
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case err != nil:
+		return err
 	case r.broken != nil:
 		return r.broken
 	case r.missed > 0:
 		return linesFailed{r}
+	case r.lines == 0:
+		c.notef("no line came from stdin, so no call was made; %s", linesOfAFile)
 	}
 	return nil
+}
+
+const linesOfAFile = "a file is given as: --json-lines < FILE"
+
+// goesOn says what becomes of the calls that are under way when nobody waits for them any more.
+func (r *lineRun) goesOn(socket string) string {
+	hint := fmt.Sprintf("the calls that were sent go on: flowcli ls calls -s %s -u lists them, flowcli task cancel -s %[1]s ends all of the socket's", socket)
+	if r.flags.id != "" {
+		return hint + "; the same command again runs no line twice"
+	}
+	return hint + "; the same command again would run all lines anew, which --id KEY prevents from the start"
 }
 
 func (r *lineRun) send(ctx context.Context) {

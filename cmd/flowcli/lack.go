@@ -50,6 +50,8 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 	others := c.occupants(ctx, o)
 	var hint string
 	switch {
+	case has > 0 && p.CallCpus == 0:
+		hint = "calls that mostly wait, as for HTTP, can share a CPU: flowcli update processor " + o.Name + " --call-cpus 0.05; else start another node, or leave it: calls that wait for others' results need no CPU"
 	case has > 0:
 		hint = "start another node, or leave it: calls that wait for others' results need no CPU"
 	case len(others) == 0:

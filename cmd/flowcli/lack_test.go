@@ -47,7 +47,7 @@ func TestProcessorThatAsksForMoreCPUsThanThereAre(t *testing.T) {
 	add := []string{"add", "processor", "-n", "proc1", "-g", repo, "-m", "my.module", "-w"}
 	r := s.run(append(add, "5")...)
 	want := "processor proc1 asks for 5 CPUs and has 2: the network has no more\n" +
-		"Hint: start another node, or leave it: calls that wait for others' results need no CPU; flowcli ls processors shows who asks for how many\n"
+		"Hint: calls that mostly wait, as for HTTP, can share a CPU: flowcli update processor proc1 --call-cpus 0.05; else start another node, or leave it: calls that wait for others' results need no CPU; flowcli ls processors shows who asks for how many\n"
 	if r.code != 0 || r.err != want {
 		t.Errorf("exit %d, %q, want %q", r.code, r.err, want)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -35,10 +36,52 @@ func (c *cli) callMeant(cmd *cobra.Command, given string) (string, error) {
 	if given == theLast {
 		return c.lastCall(cmd.Context(), net, onlyWorkflows)
 	}
-	if named, err := newestCall(cmd.Context(), net, &messages.ListCallsRequest{Workflows: true}, func(call *messages.CallInfo) bool { return call.Socket == given }); err == nil && named != nil {
-		return wholeOf(cmd.Context(), net, named).Id, nil
+	if slices.Contains([]string{"answer", "cancel", "pause", "resume"}, cmd.Name()) {
+		if id, err := onlyOpenRun(cmd, net, given); id != "" || err != nil {
+			return id, err
+		}
+	}
+	if run := latestRun(cmd.Context(), net, given); run != nil {
+		return run.Id, nil
 	}
 	return "", wrong
+}
+
+// latestRun is the newest workflow of a name; nil: none was found.
+func latestRun(ctx context.Context, net *client.Client, name string) *messages.CallInfo {
+	named, err := newestCall(ctx, net, &messages.ListCallsRequest{Workflows: true}, func(call *messages.CallInfo) bool { return call.Socket == name })
+	if err != nil || named == nil {
+		return nil
+	}
+	return wholeOf(ctx, net, named)
+}
+
+// onlyOpenRun is the workflow of a name that has not ended; "": there is none. It refuses to choose among several,
+// since an approval or a cancellation that reaches the wrong one cannot be taken back.
+func onlyOpenRun(cmd *cobra.Command, net *client.Client, name string) (string, error) {
+	const shown = 10
+	var open []*messages.CallInfo
+	more, err := newestCall(cmd.Context(), net, &messages.ListCallsRequest{Workflows: true, Unfinished: true}, func(call *messages.CallInfo) bool {
+		if call.Socket == name && !isMember(call) {
+			open = append(open, call)
+		}
+		return len(open) > shown
+	})
+	switch {
+	case err != nil || len(open) == 0:
+		return "", err
+	case len(open) == 1:
+		return open[0].Id, nil
+	}
+	list := ""
+	for _, call := range open[:min(len(open), shown)] {
+		list += fmt.Sprintf("\n  %s  of %s, since %s%s", call.Id, call.Owner, clock(call.Received), whyWaiting(call))
+	}
+	if more != nil {
+		list += "\n  and more: flowcli workflow ls " + name + " --unfinished"
+	}
+	return "", messages.Errorf(messages.Conflict, cmd.CommandPath(), name, "several runs of this name have not ended:%s", list).
+		WithHint("name one by its ID; flowcli task show ID has what came into it")
 }
 
 // wholeOf is the workflow that was sent, of a member of its maps: those bear its name.
@@ -151,8 +194,8 @@ func newestCall(ctx context.Context, net *client.Client, request *messages.ListC
 	return nil, nil
 }
 
-// runMeant gives the tracking of a run that is named by one of its calls, or by "last". It is for commands that only
-// read: one that changes calls must not reach further than it was told.
+// runMeant gives the tracking of a run that is named by one of its calls, by "last", or by its workflow's name. It is for
+// commands that only read: one that changes calls must not reach further than it was told.
 func (c *cli) runMeant(ctx context.Context, net *client.Client, given string) (tracking string, err error) {
 	if given == theLast {
 		if given, err = c.lastCall(ctx, net, false); err != nil {
@@ -162,6 +205,10 @@ func (c *cli) runMeant(ctx context.Context, net *client.Client, given string) (t
 	if _, wrong := messages.ParseCallID(given); wrong == nil {
 		if call, err := net.GetCall(ctx, given, false); err == nil && call.Tracking != "" {
 			return call.Tracking, nil
+		}
+	} else if given != "" && given != show {
+		if run := latestRun(ctx, net, given); run != nil {
+			return run.Tracking, nil
 		}
 	}
 	return given, nil // a run outlives its first call

@@ -31,6 +31,7 @@ type callsFlags struct {
 	workflows  bool // only these
 	atLeast    bool // the total that was found is not that of all
 	id         string
+	name       string // only workflows of this name
 }
 
 func newLsCalls(c *cli) *cobra.Command {
@@ -147,7 +148,7 @@ func (c *cli) findCalls(ctx context.Context, net *client.Client, f *callsFlags) 
 		return c.found(ctx, net, request, f.rows, f.page)
 	}
 	if f.workflows {
-		found, all, err := c.wholeWorkflows(ctx, net, request.ListCallsRequest, f.rows, f.page)
+		found, all, err := c.someWorkflows(ctx, net, request.ListCallsRequest, f, func(call *messages.CallInfo) bool { return isMember(call) || f.hasOtherName(call) })
 		f.atLeast = !all
 		return found, err
 	}
@@ -280,7 +281,11 @@ func callRow(call *messages.CallInfo) []string {
 	if call.IsWorkflow { // no worker starts it: it begins when it is there
 		started = call.Received
 	}
-	return []string{call.Name, call.Id, call.Owner, clock(call.Lastupdated), call.Socket, clock(started), clock(call.Finished), stateOf(call)}
+	state := stateOf(call)
+	if isPaused(call) {
+		state = "paused"
+	}
+	return []string{call.Name, call.Id, call.Owner, clock(call.Lastupdated), call.Socket, clock(started), clock(call.Finished), state}
 }
 
 func callDocuments(calls []*messages.CallInfo) []document.Object {

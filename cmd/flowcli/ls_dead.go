@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,8 @@ func newLsDead(c *cli) *cobra.Command {
 	argv.Short(cmd.Flags(), "rows", "r")
 	argv.Short(cmd.Flags(), "page", "p")
 	summary := cmd.Flags().Bool("summary", false, "count them by socket and type of error")
+	ids := cmd.Flags().Bool("id", false, "print only the IDs")
+	argv.Short(cmd.Flags(), "id", "i")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *summary {
 			return c.summarizeDead(cmd.Context(), f)
@@ -34,12 +37,12 @@ func newLsDead(c *cli) *cobra.Command {
 		if *page < 1 || *rows < 1 || *rows > messages.MaxDead {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "pages count from 1, and a page has 1 to %d rows", messages.MaxDead)
 		}
-		return c.listDead(cmd.Context(), f, *rows, *page)
+		return c.listDead(cmd.Context(), f, *rows, *page, *ids)
 	}
 	return cmd
 }
 
-func (c *cli) listDead(ctx context.Context, f *deadFilter, rows, page int) error {
+func (c *cli) listDead(ctx context.Context, f *deadFilter, rows, page int, onlyIDs bool) error {
 	net, err := c.connectToLook()
 	if err != nil {
 		return err
@@ -48,7 +51,16 @@ func (c *cli) listDead(ctx context.Context, f *deadFilter, rows, page int) error
 	if err != nil {
 		return err
 	}
-	return c.showLetters(found, page)
+	if !onlyIDs || c.structured() {
+		return c.showLetters(found, page)
+	}
+	for _, l := range found.Letters {
+		fmt.Fprintln(c.out, l.Call.Id)
+	}
+	if found.NextPageToken != "" {
+		c.more(page, messages.MaxDead)
+	}
+	return nil
 }
 
 // page gives one page of the letters that are chosen.

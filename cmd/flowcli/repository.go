@@ -58,7 +58,7 @@ func (c *cli) tellUncommitted(ctx context.Context, repository string) {
 }
 
 // moduleIn is the module of a repository on this machine, if it has only one.
-func moduleIn(ctx context.Context, p *messages.Processor) (string, error) {
+func (c *cli) moduleIn(ctx context.Context, p *messages.Processor) (string, error) {
 	path, local := strings.CutPrefix(p.Gitrepo, "file://")
 	dir, err := url.PathUnescape(path)
 	if err != nil || !local {
@@ -68,7 +68,21 @@ func moduleIn(ctx context.Context, p *messages.Processor) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return onlyModule("spawn", dir, strings.Split(files, "\n"))
+	all := strings.Split(files, "\n")
+	module, err := onlyModule("spawn", dir, all)
+	if err != nil {
+		return "", err
+	}
+	var others []string
+	for _, file := range all {
+		if its := modulesAmong([]string{file}); len(its) > 0 && its[0] != module && filepath.Ext(file) != ".py" {
+			others = append(others, its[0])
+		}
+	}
+	if len(others) > 0 {
+		c.notef("module %s is taken; for code in another language name it with -m: %s", module, listed(others))
+	}
+	return module, nil
 }
 
 // listed names the first few of many.

@@ -35,10 +35,10 @@ failed, or from the part that --from names; a call with the arguments that it ha
 		if call.IsWorkflow || call.Workflow != "" {
 			return workflow(cmd, []string{id})
 		}
-		for _, flag := range []string{"from", "data", "input", "same-code", "wait"} {
+		for _, flag := range []string{"from", "data", "input", "same-code"} {
 			if cmd.Flag(flag).Changed {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "%s is a call of %s, and no workflow", id, call.Socket).
-					WithHint("flowcli task result last waits for the call that a rerun made; flowcli dead edit %s changes its arguments before", id)
+					WithHint("flowcli dead edit %s changes its arguments before a rerun", id)
 			}
 		}
 		if state := stateOf(call); state == "finished" || state == "cancelled" || !hasEnded(call) {
@@ -51,6 +51,9 @@ failed, or from the part that --from names; a call with the arguments that it ha
 		for _, again := range sent {
 			if again.Error != nil {
 				return again.Error.Err()
+			}
+			if wait, _ := cmd.Flags().GetBool("wait"); wait {
+				return c.printResult(cmd.Context(), net, again.Call, 0)
 			}
 			if _, err := fmt.Fprintln(c.out, again.Call); err != nil {
 				return err

@@ -13,5 +13,9 @@ func TestACallThatFailedIsRunAgain(t *testing.T) {
 	complains(t, s.run("rerun", id, "--from", "1"), 2, "is a call of", "no workflow")
 	complains(t, s.run("rerun", f.calls[0].Id), 4, "has not failed", "flowcli run "+doThis)
 	complains(t, s.run("rerun", f.calls[1].Id), 4, "it is cancelled")
+	again := fakeCall(doThis, 9)
+	again.Id = "call of " + id
+	f.calls = append(f.calls, again)
+	wants(t, s.run("rerun", id, "--wait"), 0, "9\n")
 	complains(t, s.run("rerun"), 2, "say which one")
 }

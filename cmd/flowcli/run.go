@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -28,7 +29,10 @@ str it is text as typed, 01234 too. NAME=VALUE gives a named argument; to send s
 quote it: '"a=b"'.
 
 With --json-lines there is a call for each line of stdin: the line's value comes
-first, the ARGs behind it (see flowcli task run --help).`,
+first, the ARGs behind it (see flowcli task run --help).
+
+Where no node answers, it gives up after a second; with --timeout it waits for one
+that is starting.`,
 		Example: `flowcli run pyfi.processors.sample.do_this "some data"
 flowcli run pyfi.processors.sample.add_two one=2 two=3
 flowcli run pyfi.processors.sample.emit_one '[1, 2, 3]'
@@ -50,6 +54,10 @@ ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
 		var first []string // what comes before the ARGs
 		if lines.given {
 			first = []string{""}
+			if i := slices.IndexFunc(args[1:], isFileHere); i >= 0 && c.in != nil && isTerminal(c.in) {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[1+i], "--json-lines takes no file: the lines come from stdin").
+					WithHint("flowcli run %s --json-lines < %s", args[0], args[1+i])
+			}
 		}
 		request, err := c.spreadArguments(cmd, args, first, f.timeout.time)
 		if err != nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -55,6 +56,35 @@ func newSchedulePause(c *cli, action, short string, paused bool) *cobra.Command 
 		return c.changed(r)
 	}
 	return cmd
+}
+
+// withTypeMeant completes the hint for a socket that gets a cron line beside its interval, or the other way round.
+func withTypeMeant(err error, request *messages.UpdateRequest) error {
+	s := request.Object.GetSocket()
+	switch _, hint := sentence(err); {
+	case !strings.Contains(hint, "--schedule-type"):
+	case s.GetCron() == "" && s.GetInterval() != 0:
+		return hinted{err, "for the interval in the place of the cron line, add: --cron ''"}
+	case s.GetCron() != "" && s.GetInterval() == 0:
+		return hinted{err, "for the cron line in the place of the interval, add: --interval 0"}
+	}
+	return err
+}
+
+// tellIneffective says why a schedule does not tick as it was just set.
+func (c *cli) tellIneffective(o *messages.Object, changed []string) {
+	s := o.GetSocket()
+	cron, interval := slices.Contains(changed, "socket.cron"), slices.Contains(changed, "socket.interval")
+	if s.GetSchedulePaused() && (cron || interval || s.GetScheduled() && slices.Contains(changed, "socket.scheduled")) {
+		c.notef("its schedule is still paused; this lets it go on: flowcli schedule resume %s", o.Name)
+	}
+	switch {
+	case slices.Contains(changed, "socket.schedule_type"):
+	case interval && !cron && s.GetInterval() != 0 && s.GetScheduleType() == "CRON":
+		c.notef("its cron line still holds; for the interval: flowcli update socket %s --schedule-type INTERVAL", o.Name)
+	case cron && !interval && s.GetCron() != "" && s.GetScheduleType() == "INTERVAL":
+		c.notef("its interval still holds; for the cron line: flowcli update socket %s --schedule-type CRON", o.Name)
+	}
 }
 
 func newLsSchedules(c *cli) *cobra.Command {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -29,6 +30,12 @@ func newSchedulePreview(c *cli) *cobra.Command {
 			return err
 		}
 		s, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.PreviewSchedule, &messages.PreviewScheduleRequest{Cron: args[0], Timezone: *zone})
+		if errors.Is(err, messages.Invalid) {
+			if _, none := net.Get(cmd.Context(), messages.Kind_KIND_SOCKET, objectName(args[0])); none == nil {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "it is a socket, and no cron line").
+					WithHint("its next ticks: flowcli ls schedules %s --next 5", args[0])
+			}
+		}
 		if err != nil {
 			return err
 		}

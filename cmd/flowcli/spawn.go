@@ -132,7 +132,7 @@ func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error)
 	}
 	p, name := specOf(object), flagText(cmd.Flags(), "name")
 	if p.Gitrepo != "" && p.Module == "" && name == "" {
-		if p.Module, err = moduleIn(cmd.Context(), p); err != nil {
+		if p.Module, err = c.moduleIn(cmd.Context(), p); err != nil {
 			return nil, err
 		}
 	}
@@ -181,7 +181,7 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 	}
 	found, err := s.net.Inspect(ctx, s.processor.GetProcessor())
 	if err != nil {
-		return nil, err
+		return nil, withModuleMeant(err, s.processor.GetProcessor().GetModule())
 	}
 	if err := s.settlePrefix(ctx); err != nil {
 		return nil, err

@@ -3,10 +3,25 @@ package main
 import (
 	"context"
 	"errors"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
 )
+
+// withModuleMeant adds to the refusal of a file's path the name that the file has as a module.
+func withModuleMeant(err error, typed string) error {
+	file := path.Clean(typed)
+	if slices.ContainsFunc(messages.Languages, func(l messages.Language) bool { return slices.Contains(l.Endings, path.Ext(file)) }) {
+		file = strings.TrimSuffix(file, path.Ext(file))
+	}
+	dotted := strings.ReplaceAll(file, "/", ".")
+	if dotted == typed || slices.Contains(strings.Split(dotted, "."), "") || !errors.Is(err, messages.Invalid) && !errors.Is(err, messages.NotFound) {
+		return err
+	}
+	return hinted{err, "a module is named with dots and without its file's ending: -m " + dotted}
+}
 
 // socketsFree refuses names that other processors' sockets have.
 func (s *spawning) socketsFree(ctx context.Context, functions []string) error {

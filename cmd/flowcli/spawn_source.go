@@ -25,6 +25,11 @@ func (s *spawning) settleSource(ctx context.Context) error {
 	if isStore(wants.Gitrepo) && !slices.Contains(s.paths, "processor.gitrepo") {
 		s.step("processor %s runs the last save that flowcli dev saw; for what is committed: flowcli spawn -g . -m %s", s.processor.Name, wants.Module)
 	}
+	for _, text := range has.GetOverrides() {
+		if !text.Mixin {
+			s.c.notef("function %s stays the text that task code put in its place; for the repository's: flowcli task code %s.%[1]s --remove", text.Function, s.processor.Name)
+		}
+	}
 	// A commit goes before a tag, and that before a branch. So one that is named ends those that would hide it.
 	named := false
 	for _, r := range []struct {

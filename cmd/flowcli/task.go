@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
@@ -15,9 +17,14 @@ import (
 
 // newTask is the verb that runs tasks and tells of their calls.
 func newTask(c *cli) *cobra.Command {
-	return verbOf("task", "Run a task, get results",
+	cmd := verbOf("task", "Run a task, get results",
 		"Run a task through its socket, get the result of a call, show or cancel a call.",
 		newTaskRun(c), newTaskResult(c), newTaskShow(c), newTaskLogs(c), newTaskCancel(c), newTaskCode(c))
+	argv.Guess(cmd, "flowcli ls calls lists calls, flowcli ls tasks the functions", "ls", "list")
+	argv.Guess(cmd, "did you mean flowcli task cancel?", "stop", "kill", "abort")
+	argv.Guess(cmd, "flowcli task result ID waits for its end", "wait")
+	argv.Guess(cmd, "did you mean flowcli rerun?", "rerun", "retry")
+	return cmd
 }
 
 func newTaskRun(c *cli) *cobra.Command {
@@ -143,15 +150,20 @@ func newTaskResult(c *cli) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		call, err := c.waitFor(cmd.Context(), &waiting{c: c, net: net, id: id}, timeout.time, func(ctx context.Context) (*messages.CallInfo, error) {
-			return net.Result(ctx, id, timeout.time)
-		})
-		if err != nil {
-			return err
-		}
-		return c.ended(call)
+		return c.printResult(cmd.Context(), net, id, timeout.time)
 	})
 	return cmd
+}
+
+// printResult waits for a call's end, and prints what became of it.
+func (c *cli) printResult(ctx context.Context, net *client.Client, id string, limit time.Duration) error {
+	call, err := c.waitFor(ctx, &waiting{c: c, net: net, id: id}, limit, func(ctx context.Context) (*messages.CallInfo, error) {
+		return net.Result(ctx, id, limit)
+	})
+	if err != nil {
+		return err
+	}
+	return c.ended(call)
 }
 
 func newTaskShow(c *cli) *cobra.Command {

@@ -73,8 +73,9 @@ func newUpdateObject(c *cli, t thing) *cobra.Command {
 		}
 		updated, err := net.Update(cmd.Context(), request)
 		if err != nil {
-			return err
+			return withTypeMeant(err, request)
 		}
+		c.tellIneffective(updated.Object, request.Fields)
 		if slices.ContainsFunc(request.Fields, placesSlots) {
 			c.tellLack(cmd.Context(), updated.Object)
 		}

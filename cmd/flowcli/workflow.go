@@ -93,7 +93,7 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		if saved {
 			text, err = c.savedTree(cmd.Context(), args[0])
 			if errors.Is(err, messages.NotFound) {
-				return messages.Errorf(messages.NotFound, "run workflow", args[0], "it is neither a file nor a saved workflow").WithHint("flowcli workflow ls --saved")
+				return withFileMeant(messages.Errorf(messages.NotFound, "run workflow", args[0], "it is neither a file nor a saved workflow").WithHint("flowcli workflow ls --saved"), args[0])
 			}
 		}
 		if err != nil {
@@ -130,8 +130,27 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 	return cmd
 }
 
-func isTreeFile(name string) bool {
-	return slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(name))
+var treeEndings = []string{".yaml", ".yml", ".json"}
+
+func isTreeFile(name string) bool { return slices.Contains(treeEndings, filepath.Ext(name)) }
+
+// withFileMeant adds to the error of a missing file the one that differs only in its ending, if there is one.
+func withFileMeant(missing error, file string) error {
+	stem := file
+	if isTreeFile(file) {
+		stem = strings.TrimSuffix(file, filepath.Ext(file))
+	}
+	for _, ending := range treeEndings {
+		if stem+ending != file && isFileHere(stem+ending) {
+			return hinted{missing, "did you mean " + stem + ending + "?"}
+		}
+	}
+	return missing
+}
+
+func isFileHere(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // defineData lets a command take a value. --input is another word for it.
@@ -170,7 +189,7 @@ func (c *cli) readTree(ctx context.Context, file string) (string, error) {
 	if file != "-" {
 		opened, err := os.Open(file)
 		if err != nil {
-			return "", messages.Errorf(messages.NotFound, op, file, "%v", errors.Unwrap(err))
+			return "", withFileMeant(messages.Errorf(messages.NotFound, op, file, "%v", errors.Unwrap(err)), file)
 		}
 		defer opened.Close()
 		from = opened
@@ -211,15 +230,19 @@ func treeHint(text []byte) string {
 func newWorkflowLs(c *cli) *cobra.Command {
 	f := &callsFlags{page: 1, workflows: true}
 	cmd := &cobra.Command{
-		Use:     "ls",
-		Short:   "List workflows, newest first",
-		Example: "flowcli workflow ls\nflowcli workflow ls --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
-		Args:    noArguments,
+		Use:     "ls [NAME]",
+		Short:   "List workflows, or the runs of one name, newest first",
+		Example: "flowcli workflow ls\nflowcli workflow ls nightly --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
+		Args:    atMostOne,
 	}
 	flags := cmd.Flags()
 	waiting := flags.Bool("waiting", false, "only those that wait for somebody's answer, with the event")
 	saved := flags.Bool("saved", false, "the trees that are kept under a name")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		f.name = objectName(firstOf(args...))
+		if *saved && f.name != "" {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), f.name, "--saved lists all, and takes no name").WithHint("flowcli workflow show %s", f.name)
+		}
 		if *saved {
 			return c.listSaved(cmd.Context())
 		}

@@ -130,6 +130,7 @@ func (c *cli) showSaved(ctx context.Context, name string) error {
 	case c.structured():
 		return c.write(root)
 	}
+	c.notef("this is the tree that is saved; its runs: flowcli workflow ls %s", name)
 	return document.WriteYAML(c.out, root)
 }
 

@@ -14,17 +14,29 @@ import (
 )
 
 func newWorkflowPause(c *cli) *cobra.Command {
-	return c.newSteer("pause ID", "Hold a workflow back: what is under way runs on, and nothing more begins", "goes on", (*client.Client).PauseWorkflow)
+	return c.newSteer("pause ID", "Hold a workflow back: what is under way runs on, and nothing more begins", pauseOpen)
+}
+
+// pauseOpen pauses a workflow, and fails for one that has ended. People who try that mostly mean its schedule.
+func pauseOpen(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
+	call, err := net.PauseWorkflow(ctx, id)
+	if err == nil && hasEnded(call) {
+		return nil, messages.Errorf(messages.Conflict, "pause workflow", id, "it has ended (%s), so there is nothing to hold back", stateOf(call)).
+			WithHint("a schedule is paused with: flowcli schedule pause %s", call.Socket)
+	}
+	return call, err
 }
 
 func newWorkflowResume(c *cli) *cobra.Command {
-	return c.newSteer("resume ID", "Let a paused workflow go on", "goes on", (*client.Client).ResumeWorkflow)
+	return c.newSteer("resume ID", "Let a paused workflow go on", func(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
+		return net.ResumeWorkflow(ctx, id)
+	})
 }
 
-func (c *cli) newSteer(use, short, done string, steer func(*client.Client, context.Context, string) (*messages.CallInfo, error)) *cobra.Command {
+func (c *cli) newSteer(use, short string, steer func(context.Context, *client.Client, string) (*messages.CallInfo, error)) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Example: "flowcli workflow " + use[:len(use)-2] + "0193a1b2-c3d4-7001-8f00-0123456789ab"}
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
-		return c.steered(cmd.Context(), id, done, func(net *client.Client, id string) (*messages.CallInfo, error) { return steer(net, cmd.Context(), id) })
+		return c.steered(cmd.Context(), id, "goes on", func(net *client.Client, id string) (*messages.CallInfo, error) { return steer(cmd.Context(), net, id) })
 	})
 	return cmd
 }
@@ -52,8 +64,8 @@ func (c *cli) steered(ctx context.Context, id, done string, steer func(net *clie
 	case c.structured():
 		return c.write(callDocument(call))
 	case hasEnded(call):
-		c.notef("workflow %s is %s", id, stateOf(call))
-	case strings.HasPrefix(call.Waiting, "paused"):
+		c.notef("workflow %s has ended: %s", id, stateOf(call))
+	case isPaused(call):
 		c.notef("workflow %s is %s", id, call.Waiting)
 	default:
 		c.notef("workflow %s %s%s", id, done, whyWaiting(call))
@@ -61,14 +73,22 @@ func (c *cli) steered(ctx context.Context, id, done string, steer func(net *clie
 	return nil
 }
 
+func isPaused(call *messages.CallInfo) bool {
+	return call.IsWorkflow && !hasEnded(call) && strings.HasPrefix(call.Waiting, "paused")
+}
+
 func newWorkflowAnswer(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "answer ID EVENT [DATA]",
+		Use:   "answer ID EVENT [DATA | NAME=VALUE…]",
 		Short: "Answer an event that a workflow waits for, or refuse it",
+		Long: `Answer an event that a workflow waits for, or refuse it. A workflow's name does for its
+ID while only one run of it has not ended.
+
+DATA is JSON, else a Python literal, else text. Words like NAME=VALUE make an object; to
+send such a text, quote it: '"a=b"'.`,
 		Example: `flowcli workflow ls --waiting
-flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved
+flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved by=bob
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"`,
-		Args: wordsBetween(0, 3),
 	}
 	flags := cmd.Flags()
 	refuse := flags.String("refuse", "", "refuse it, with a reason: the part fails")
@@ -79,8 +99,8 @@ flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it needs the ID of a workflow, and the name of an event").WithHint("flowcli workflow ls --waiting")
 		}
 		request := &messages.AnswerRequest{Event: args[1], Path: *path, Refuse: cmd.Flag("refuse").Changed, Reason: *refuse}
-		if len(args) == 3 {
-			data, err := c.value(args[2])
+		if len(args) > 2 {
+			data, err := c.answerOf(cmd, args[2:])
 			if err != nil {
 				return err
 			}
@@ -96,6 +116,30 @@ flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "
 		})
 	}
 	return cmd
+}
+
+// answerOf is the JSON text of an answer: one value, or an object of words like NAME=VALUE.
+func (c *cli) answerOf(cmd *cobra.Command, words []string) (string, error) {
+	var members []string
+	given := map[string]bool{}
+	for _, word := range words {
+		name, typed, found := strings.Cut(word, "=")
+		switch named := found && isIdentifier(name); {
+		case !named && len(words) == 1:
+			return c.value(word)
+		case !named:
+			return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), word, "an answer is one argument, or several like NAME=VALUE").
+				WithHint("put a text with spaces in quotes")
+		case given[name]:
+			return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), name+"=", "it is given twice")
+		}
+		value, err := c.value(typed)
+		if err != nil {
+			return "", err
+		}
+		given[name], members = true, append(members, `"`+name+`":`+value) // an identifier needs no escapes
+	}
+	return "{" + strings.Join(members, ",") + "}", nil
 }
 
 func newWorkflowRerun(c *cli) *cobra.Command {
@@ -160,7 +204,12 @@ func (c *cli) listAwaiting(ctx context.Context, f *callsFlags) error {
 	if err != nil {
 		return err
 	}
-	found, err := net.ListCalls(ctx, &messages.ListCallsRequest{Awaiting: true, Rows: int32(f.rows), Page: int32(f.page)})
+	var found *messages.ListCallsResponse
+	if f.name == "" {
+		found, err = net.ListCalls(ctx, &messages.ListCallsRequest{Awaiting: true, Rows: int32(f.rows), Page: int32(f.page)})
+	} else {
+		found, _, err = c.someWorkflows(ctx, net, &messages.ListCallsRequest{Awaiting: true, Rows: rowsAtOnce}, f, f.hasOtherName)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func (w fakeWorkflows) Answer(_ context.Context, r *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
+	call, err := w.f.call(r.Msg.Id)
+	return connect.NewResponse(call), err
+}
+
+func (w fakeWorkflows) Pause(_ context.Context, r *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	call, err := w.f.call(r.Msg.Id)
+	return connect.NewResponse(call), err
+}
+
+// ordersIn is a network with runs of the workflow "order", the oldest first.
+func ordersIn(states ...string) *fake {
+	f := callsIn(states...)
+	for _, c := range f.calls {
+		c.IsWorkflow, c.Socket, c.Tracking = true, "order", c.Id
+	}
+	return f
+}
+
+func TestANameSteersOnlyTheOneOpenRun(t *testing.T) {
+	f := ordersIn("running", "running", "finished")
+	s := newShell(t, f)
+	for _, line := range []string{"workflow answer order ok", "workflow cancel order", "workflow pause order", "workflow resume order", "task cancel order"} {
+		complains(t, s.run(strings.Fields(line)...), 4, "several runs", f.calls[0].Id, f.calls[1].Id)
+	}
+	f.calls[1].Flowparent, f.calls[1].Path = f.calls[0].Id, "0.1" // a member of the other's map
+	if r := s.run("workflow", "answer", "order", "ok"); last[*messages.AnswerRequest](t, f).Id != f.calls[0].Id {
+		t.Errorf("the open run got no answer: %+v", r)
+	}
+	f.calls[0].State = "failed"
+	complains(t, s.run("workflow", "pause", "order"), 4, "it has ended", "flowcli schedule pause order")
+}
+
+func TestNamedWordsMakeAnAnswerAnObject(t *testing.T) {
+	f := ordersIn("running")
+	s := newShell(t, f)
+	answer := func(words string) ran {
+		return s.run(strings.Fields("workflow answer order ok " + words)...)
+	}
+	for words, want := range map[string]string{"by=bob": `{"by":"bob"}`, "by=bob n=2": `{"by":"bob","n":2}`, `"a=b"`: `"a=b"`, "fine": `"fine"`} {
+		if r := answer(words); last[*messages.AnswerRequest](t, f).GetData() != want {
+			t.Errorf("%s is not sent as %s: %+v", words, want, r)
+		}
+	}
+	complains(t, answer("by=bob fine"), 2, "NAME=VALUE")
+	complains(t, answer("by=bob by=ann"), 2, "twice")
+}
+
+func TestRunsAreFoundByTheirName(t *testing.T) {
+	f := ordersIn("running", "running")
+	f.calls[0].Waiting, f.calls[1].Socket = "paused; 1 step ended, 0 under way", "other"
+	s := newShell(t, f)
+	if r := s.run("workflow", "ls", "order"); !strings.Contains(r.out, "paused") || strings.Contains(r.out, f.calls[1].Id) {
+		t.Errorf("%+v", r)
+	}
+	wants(t, s.run("workflow", "ls", "order", "--waiting", "-i"), 0, f.calls[0].Id+"\n")
+	if r := s.run("task", "logs", "-t", "order"); last[*messages.ListCallsRequest](t, f).Tracking != f.calls[0].Id {
+		t.Errorf("%+v", r)
+	}
+}
