@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/messages"
 )
@@ -29,7 +30,7 @@ func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration
 	}
 	if limit > 0 { // with a deadline the client also waits for a node that is only starting, as it does for the call
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, limit+lookTime)
+		ctx, cancel = context.WithTimeout(ctx, limit+client.DefaultPatience) // patience ends first, and its error names the cause
 		defer cancel()
 	}
 	get := func(kind messages.Kind, name string) (*messages.Object, error) {
