@@ -138,8 +138,11 @@ func (f *form) kind() (string, error) {
 			kinds = append(kinds, k)
 		}
 	}
-	if len(kinds) != 1 {
-		return "", &Error{f.path, fmt.Sprintf("it has %d of %s, and must have one", len(kinds), strings.Join(allKinds, ", "))}
+	switch {
+	case len(kinds) == 0:
+		return "", &Error{f.path, "it does not say what to do, and must have one of " + strings.Join(allKinds, ", ")}
+	case len(kinds) > 1:
+		return "", &Error{f.path, fmt.Sprintf("it has %s, and must have one of them; pipeline: [...] does one part after the other", strings.Join(kinds, " and "))}
 	}
 	allowed := append(slices.Concat(common, takes[kinds[0]]), kinds[0])
 	if kinds[0] == "map" && f.each != nil && f.each.Kind == KindStep && f.each.bare() {
@@ -227,7 +230,7 @@ func unknown(name string) string {
 	case elsewhere[name] != "":
 		return fmt.Sprintf("there is no %q; did you mean %s?", name, elsewhere[name])
 	case name == "cron" || name == "schedule":
-		return fmt.Sprintf("there is no %q; a schedule belongs to the socket of a saved workflow", name)
+		return fmt.Sprintf("there is no %q; a schedule belongs to the socket of a saved workflow: flowcli update socket, or in a compose file socket: {cron: …}", name)
 	case strings.Contains(name, "."):
 		return fmt.Sprintf("there is no %q; a step with options is written {run: %s, …}", name, name)
 	}

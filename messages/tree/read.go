@@ -135,7 +135,11 @@ func syntax(path string, err error) error {
 func wrongValue(path, name string, err error) error {
 	var wrong *json.UnmarshalTypeError
 	if errors.As(err, &wrong) {
-		return &Error{path, fmt.Sprintf("%s is %s, and must be %s", name, article(wrong.Value), want(name))}
+		reason := fmt.Sprintf("%s is %s, and must be %s", name, article(wrong.Value), want(name))
+		if name == "args" && wrong.Value == "object" {
+			reason += "; arguments by name go into named"
+		}
+		return &Error{path, reason}
 	}
 	if isTime(name) {
 		return &Error{path, name + ": " + err.Error()}

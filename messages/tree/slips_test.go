@@ -18,6 +18,7 @@ func TestAStepTakesNamedArgumentsAndOptions(t *testing.T) {
 func TestWordsOfOtherToolsAreAnswered(t *testing.T) {
 	for text, want := range map[string]string{
 		"steps: [a]": "did you mean pipeline?", "{run: a, kwargs: {}}": "did you mean named?",
+		"{run: a, args: {to: bob}}": "named", "{name: a}": "does not say what to do", "{run: a, map: b}": "it has run and map",
 		"{run: a, cron: x}": "saved workflow", "shop.pay: {retries: 3}": "{run: shop.pay, …}",
 	} {
 		if _, err := ReadYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
