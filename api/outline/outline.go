@@ -14,7 +14,8 @@ const (
 	// leastAlike is how many equal neighbours make one line.
 	leastAlike = 4
 
-	orElse = "or_else"
+	orElse  = "or_else"
+	onError = "on_error"
 )
 
 // Plan outlines a tree that has not been sent, with the parts that only run after a failure.
@@ -32,6 +33,7 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 	}
 	title := strings.TrimSuffix(fmt.Sprintf("workflow %s  %s: %s", name, r.call.State, r.call.Waiting), ": ")
 	d := &drawing{Run: r, info: &messages.WorkflowInfo{Call: r.call, Lines: []string{title}}}
+	d.survey(root)
 	if path == "" || path == tree.Root {
 		d.whole(root)
 	} else if p := r.find(root, path); p != nil {
@@ -47,6 +49,9 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 
 // find gives the part at a path; nil: there is none.
 func (r *Run) find(p *tree.Part, path string) *tree.Part {
+	if path == onError && r.onError != nil {
+		return p.OnError
+	}
 	at := ""
 	for label := range strings.SplitSeq(path, ".") {
 		at = tree.Path(at, label)
@@ -83,6 +88,9 @@ type drawing struct {
 	*Run
 	plan bool // nothing has run, so parts have no state
 	info *messages.WorkflowInfo
+
+	reach   map[string]reach // by path
+	touched map[string]bool  // paths of the parts that are known to have begun
 }
 
 func (d *drawing) line(text string) {
@@ -94,20 +102,23 @@ func (d *drawing) whole(root *tree.Part) {
 	if len(root.Parts) > 0 && root.Kind != tree.KindMap {
 		top = d.below(top[0])
 	}
-	if d.plan && root.OnError != nil {
-		top = append(top, placed{root.OnError, "on_error"})
+	if root.OnError != nil && (d.plan || d.onError != nil) {
+		top = append(top, placed{root.OnError, onError})
 	}
 	d.parts(top, "")
 }
 
 // below gives the parts that are drawn under a part.
 func (d *drawing) below(p placed) (parts []placed) {
+	if p.path == onError && !d.plan { // a workflow of its own
+		return nil
+	}
 	if p.Kind != tree.KindMap || d.plan && p.Parts[0].Kind != tree.KindStep {
 		for _, member := range inside(p.Part) {
 			parts = append(parts, placed{member, tree.Path(p.path, member.Label)})
 		}
 	}
-	if path := tree.Path(p.path, orElse); p.OrElse != nil && (d.plan || d.begun[path]) {
+	if path := tree.Path(p.path, orElse); p.OrElse != nil && (d.plan || d.touched[path]) {
 		parts = append(parts, placed{p.OrElse, path})
 	}
 	return parts
@@ -141,7 +152,7 @@ func (d *drawing) alike(parts []placed) int {
 	first := parts[0]
 	n := slices.IndexFunc(parts, func(p placed) bool {
 		s := d.byPath[p.path]
-		return p.Kind != tree.KindStep || p.Socket != first.Socket || p.Name != first.Name || s.word() != d.byPath[first.path].word() ||
+		return p.Kind != tree.KindStep || p.Socket != first.Socket || p.Name != first.Name || d.word(p.path) != d.word(first.path) || p.path == onError ||
 			s != nil && (s.failed || s.progress) || len(d.below(p)) > 0
 	})
 	if n < 0 {
@@ -177,19 +188,41 @@ func (d *drawing) describe(p placed) string {
 
 // became fills in what has become of a part, and gives that as a text.
 func (d *drawing) became(p placed, part *messages.PartInfo) (text string) {
+	if s := d.onError; p.path == onError {
+		part.State, part.Call = s.state, s.id
+		return s.state + ", as a workflow of its own  (flowcli workflow show " + s.id + ")"
+	}
 	switch p.Kind {
 	case tree.KindStep:
-		s := d.byPath[p.path]
-		part.State, text = s.word(), s.word()
-		if s != nil {
+		part.State = d.word(p.path)
+		text = part.State
+		if s := d.byPath[p.path]; s != nil {
 			part.Call, text = s.id, text+s.detail
 		}
 	case tree.KindMap:
 		part.Counts, text = d.count(p.path)
 	case tree.KindEvent:
+		if state := d.withoutCall(p.path); state == skipped || state == takenOver {
+			part.State = state
+			return state
+		}
 		part.State, text = d.answered(p.Event, p.path)
+		if d.Again && d.reach[p.path] == behind && (part.State == notBegun || part.State == notAnswered) {
+			part.State, text = takenOver, takenOver
+		}
+	case tree.KindSleep:
+		part.State = d.slept(p.path)
+		text = part.State
 	}
 	return text
+}
+
+// word is the state of the step at a path.
+func (d *drawing) word(path string) string {
+	if s := d.byPath[path]; s != nil {
+		return s.word()
+	}
+	return d.withoutCall(path)
 }
 
 // count counts the members of a map by their states.
@@ -204,7 +237,10 @@ func (d *drawing) count(path string) (map[string]uint32, string) {
 		counts["to come"], states = n, append(states, "to come")
 	}
 	if len(states) == 0 {
-		return nil, notBegun
+		if state := d.withoutCall(path); state != notKept {
+			return nil, state
+		}
+		return nil, "no members, or " + notKept
 	}
 	for i, state := range states {
 		states[i] = strconv.Itoa(int(counts[state])) + " " + state

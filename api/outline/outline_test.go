@@ -95,7 +95,7 @@ func TestEventsSayWhatBecameOfThem(t *testing.T) {
 	r := NewRun(&messages.CallInfo{Id: "w", Finished: 1, Awaits: []*messages.Awaited{{Event: "seen", Path: "3"}},
 		Events: []*messages.Event{{Name: "answered", Note: "approved was refused: too late by ada"}, {Name: "answered", Note: "all paid by ada"}}})
 	shows(t, r, read(t, `{"parallel": [{"event": "approved"}, {"event": "all paid"}, {"event": "sent"}, {"event": "seen"}]}`), "", `
-├ 0     event approved  refused: too late by ada
+├ 0     event approved  refused by ada: too late
 ├ 1     event all paid  answered by ada
 ├ 2     event sent  not answered
 └ 3     event seen  waits for an answer: flowcli workflow answer w seen`)
@@ -133,7 +133,7 @@ func TestALoopIsShownByItsLatestRound(t *testing.T) {
 	r = NewRun(calls[1])
 	r.Add(calls...)
 	shows(t, r, read(t, `{"pipeline": [{"sleep": 60}, "poll"]}`), "", `
-├ 0     sleep 1m
+├ 0     sleep 1m  over
 └ 1     poll  finished, on to round 2  (flowcli workflow show head)`)
 }
 
@@ -141,5 +141,37 @@ func TestTheAnswerToOneOfTwoEqualEventsNamesItsPart(t *testing.T) {
 	r := NewRun(&messages.CallInfo{Id: "w", Awaits: []*messages.Awaited{{Event: "ok", Path: "0"}, {Event: "ok", Path: "1"}}})
 	if _, text := r.answered("ok", "1"); !strings.HasSuffix(text, "answer w ok --path 1") {
 		t.Errorf("it says %q", text)
+	}
+}
+
+func TestPartsWithoutACallSayWhy(t *testing.T) {
+	r := runOf([]*messages.CallInfo{
+		{Id: "1", Flowparent: "w", Path: "4.0", State: "finished", IsWorkflow: true, Events: []*messages.Event{{Name: "taken"}}},
+		{Id: "2", Flowparent: "w", Path: "4.1", State: "finished", IsWorkflow: true},
+	})
+	r.Again, r.Live, r.Skipped, r.ToCome = true, true, map[string]bool{"0": true}, map[string]uint32{"5": 0, "5.1": 0}
+	root := read(t, `{"pipeline": [{"pipeline": ["a", {"event": "e"}]}, "b", {"event": "f"}, {"sleep": 1}, {"map": {"pipeline": ["c"]}},
+		{"parallel": [{"sleep": 2}, {"sleep": 3}]}, {"sleep": 4}, "d"]}`)
+	shows(t, r, root, "", `
+├ 0     pipeline
+│ ├ 0.0   a  skipped
+│ └ 0.1   event e  skipped
+├ 1     b  no record kept
+├ 2     event f  taken over
+├ 3     sleep 1s  over
+├ 4     map  1 taken over, 1 finished
+├ 5     parallel
+│ ├ 5.0   sleep 2s  over
+│ └ 5.1   sleep 3s  sleeping
+├ 6     sleep 4s  not begun
+└ 7     d  not begun`)
+	shows(t, r, root, "4.0.0", "\n└ 4.0.0 c  taken over")
+}
+
+func TestARefusalSaysWhoAndThenWhy(t *testing.T) {
+	for note, want := range map[string]string{"  by ada ": "refused by ada", " sent by post by ada ": "refused by ada: sent by post"} {
+		if got := refusal(note); got != want {
+			t.Errorf("%q is told as %q", note, got)
+		}
 	}
 }

@@ -19,13 +19,19 @@ const (
 	// mostMessage bounds the characters of an error's message in a line.
 	mostMessage = 200
 
-	notBegun  = "not begun"
-	takenOver = "taken over"
+	notBegun    = "not begun"
+	notAnswered = "not answered"
+	notKept     = "no record kept"
+	skipped     = "skipped"
+	takenOver   = "taken over"
 )
 
 // Run is a workflow with the calls that it has made.
 type Run struct {
-	ToCome  map[string]uint32 // members that open lists have yet to begin, by path
+	ToCome  map[string]uint32 // members that open lists have yet to begin, by path; a sleep that is under way has 0
+	Live    bool              // ToCome is known, and the workflow has not ended
+	Again   bool              // it is a rerun
+	Skipped map[string]bool   // paths of the parts that the rerun leaves out
 	CutAt   int               // only so many calls were read; 0: all were
 	Counted int               // calls that were added, without those of past rounds of loops
 
@@ -34,7 +40,7 @@ type Run struct {
 	callers map[string]bool    // ids that steps name as their flowparent; true: their paths are those of this tree
 	byPath  map[string]*step   // a member of a map that is a workflow gives way to its step of the same path
 	members map[string][]*step // by the path of their list
-	begun   map[string]bool    // paths of or_else parts that have a call
+	onError *step              // the workflow that began when this one had failed
 	waiting map[string]*step   // calls that wait for a workflow, by their id
 	past    map[string]bool    // ids of past rounds, and of the workflows in them
 }
@@ -49,7 +55,7 @@ type step struct {
 
 // NewRun begins with the workflow's own call.
 func NewRun(call *messages.CallInfo) *Run {
-	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{}, begun: map[string]bool{},
+	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{},
 		waiting: map[string]*step{}, past: map[string]bool{}}
 }
 
@@ -63,6 +69,9 @@ func (r *Run) Add(calls ...*messages.CallInfo) {
 			continue
 		}
 		r.Counted++
+		if r.isOnError(call) {
+			r.onError = stepOf(call)
+		}
 		own, within := r.callers[call.Flowparent]
 		if !within || call.Plug != "" {
 			continue
@@ -85,6 +94,15 @@ func (r *Run) Add(calls ...*messages.CallInfo) {
 	}
 }
 
+// isOnError tells the workflow of on_error by its id: a rerun has the same parent.
+func (r *Run) isOnError(call *messages.CallInfo) bool {
+	if !call.IsWorkflow || call.Flowparent != "" || call.Parent != r.call.Id {
+		return false
+	}
+	id, err := messages.ParseCallID(r.call.Id)
+	return err == nil && call.Id == messages.StepID(id, 0, 0, id.Partition()).String()
+}
+
 func (r *Run) place(s *step) {
 	dot := strings.LastIndexByte(s.path, '.')
 	if _, err := strconv.Atoi(s.path[dot+1:]); err == nil && r.byPath[s.path] == nil {
@@ -92,9 +110,6 @@ func (r *Run) place(s *step) {
 		r.members[list] = append(r.members[list], s)
 	}
 	r.byPath[s.path] = s
-	for at := strings.LastIndex(s.path, orElse); at >= 0; at = strings.LastIndex(s.path[:at], orElse) {
-		r.begun[s.path[:at+len(orElse)]] = true
-	}
 }
 
 func stepOf(call *messages.CallInfo) *step {
@@ -113,7 +128,8 @@ func stepOf(call *messages.CallInfo) *step {
 			s.detail = " after " + took.String()
 		}
 	case call.State == "finished":
-		s.taken = call.Started == 0 && !call.IsWorkflow // no slot ran it: a rerun has copied its result
+		// No slot ran it: a rerun has copied its result. No slot runs a workflow either, but its history tells.
+		s.taken = call.Started == 0 && !call.IsWorkflow || slices.ContainsFunc(call.Events, func(e *messages.Event) bool { return e.Name == "taken" })
 	case strings.HasPrefix(call.Waiting, call.State+" "): // running on node …
 		s.detail = call.Waiting[len(call.State):]
 	case call.Waiting != "":
@@ -124,14 +140,13 @@ func stepOf(call *messages.CallInfo) *step {
 
 // word is the state of a step as an outline counts it.
 func (s *step) word() string {
-	switch {
-	case s == nil:
-		return notBegun
-	case s.taken:
+	if s.taken {
 		return takenOver
 	}
 	return s.state
 }
+
+func (s *step) finished() bool { return s != nil && s.state == "finished" }
 
 // AskProgress adds how far the first few running functions say that they are.
 func (r *Run) AskProgress(ask func(id string) *messages.Progress) {
@@ -176,14 +191,27 @@ func (r *Run) answered(event, path string) (state, text string) {
 	}
 	for _, e := range r.call.GetEvents() {
 		if how, ok := strings.CutPrefix(e.Note+" ", event+" "); ok && e.Name == "answered" {
-			if refused, no := strings.CutPrefix(how, "was "); no {
-				return "refused", strings.TrimSpace(refused)
+			if why, no := strings.CutPrefix(how, "was refused:"); no {
+				return "refused", refusal(why)
 			}
 			return "answered", strings.TrimSpace("answered " + how)
 		}
 	}
 	if r.call.Finished != 0 { // it is not kept whether it was waited for
-		return "not answered", "not answered"
+		return notAnswered, notAnswered
 	}
 	return notBegun, notBegun
+}
+
+// refusal words what a history keeps as "REASON by WHO". A long one was cut there, and has lost who it was.
+func refusal(note string) string {
+	const cutNear = 200
+	text, reason := "refused", strings.TrimSpace(note)
+	if at := strings.LastIndex(note, " by "); at >= 0 && len(note) < cutNear {
+		text, reason = "refused "+strings.TrimSpace(note[at:]), strings.TrimSpace(note[:at])
+	}
+	if reason == "" {
+		return text
+	}
+	return text + ": " + reason
 }

@@ -62,6 +62,9 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	w.readProgress(ctx, run, call)
+	if err := w.readRerun(ctx, run, call, root); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, m.Id)
+	}
 	info, err := run.Outline(root, m.Path)
 	if err != nil {
 		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` has the paths", m.Id)
@@ -123,6 +126,37 @@ func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messa
 	return nil
 }
 
+// readRerun adds whether the workflow runs another one again, and which parts it leaves out.
+func (w *Workflows) readRerun(ctx context.Context, run *outline.Run, call *messages.CallInfo, root *tree.Part) error {
+	id, err := messages.ParseCallID(call.Id)
+	if err != nil || call.Parent == "" || call.Flowparent != "" {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	whole, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, call.Position)
+	if err != nil {
+		return err
+	}
+	parts, _ := root.Numbered()
+	run.Again, run.Skipped = whole.Rerun != nil, map[string]bool{}
+	for _, n := range tree.Skipped(parts, whole.Rerun) {
+		skip(run.Skipped, parts, n)
+	}
+	return nil
+}
+
+// skip notes the path of a part. One without a label has the path of the part around it, so its members stand for it.
+func skip(paths map[string]bool, parts []*messages.Part, n uint32) {
+	if parts[n].Label != "" {
+		paths[tree.PathOf(parts, n)] = true
+		return
+	}
+	for member := n + 1; member < parts[n].End; member = parts[member].End {
+		skip(paths, parts, member)
+	}
+}
+
 // readProgress adds how far lists and running functions are. Where a node does not tell, the outline does without.
 func (w *Workflows) readProgress(ctx context.Context, run *outline.Run, call *messages.CallInfo) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
@@ -130,6 +164,7 @@ func (w *Workflows) readProgress(ctx context.Context, run *outline.Run, call *me
 	if id, err := messages.ParseCallID(call.Id); err == nil {
 		standing, _ := w.Calls.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, call.Position.GetIndex())
 		call.Progress, run.ToCome = standing.GetProgress(), standing.GetToCome()
+		run.Live = standing.GetState() == messages.CallState_QUEUED && standing.Progress != nil
 	}
 	run.AskProgress(func(id string) *messages.Progress {
 		now, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: id, Progress: true}))

@@ -11,8 +11,8 @@ func reader(view kv.View, place uint64) *Engine {
 }
 
 // Progress counts the steps that have ended and the steps that are known, and gives the number of
-// members that each open list has yet to begin, by its path. It reads no calls. A map counts as
-// one step until its list is known.
+// members that each open list has yet to begin, by its path; a sleep that is under way stands among them
+// with 0. It reads no calls. A map counts as one step until its list is known.
 func Progress(view kv.View, place uint64) (*messages.Progress, map[string]uint32) {
 	e := reader(view, place)
 	progress, toCome := &messages.Progress{Done: e.state.Ended, Total: e.state.Begun}, map[string]uint32{}
@@ -24,6 +24,11 @@ func Progress(view kv.View, place uint64) (*messages.Progress, map[string]uint32
 		decode(value, l)
 		toCome[e.path(Step{Part: n})] = l.Members - l.Next
 		progress.Total += e.stepsLeft(n, l) + e.stepsBehind(n)
+	}
+	for _, a := range Alarms(view, place) {
+		if a.Part != inherited && e.part(a.Part).Kind == messages.PartKind_PART_SLEEP {
+			toCome[e.path(Step{Part: a.Part})] = 0
+		}
 	}
 	return progress, toCome
 }

@@ -1,0 +1,142 @@
+package outline
+
+import (
+	"strings"
+
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// reach is how far a workflow has come with a part. Sleeps have no call, nor have parts that were skipped or whose
+// records were dropped, so it follows from what is known of the parts around them.
+type reach uint8
+
+const (
+	ahead reach = iota
+	reached
+	behind
+	leftOut
+)
+
+// survey finds how far the workflow has come with each part outside of maps.
+func (d *drawing) survey(root *tree.Part) {
+	d.reach, d.touched = map[string]reach{}, map[string]bool{}
+	for path := range d.byPath {
+		d.touch(path)
+	}
+	for path := range d.ToCome {
+		d.touch(path)
+	}
+	for _, e := range d.call.GetAwaits() {
+		d.touch(e.Path)
+	}
+	if d.call.GetError() != nil && len(d.call.Error.Call) == 0 { // a step's call tells better: its error may be of another tree
+		d.touch(d.call.Error.Path)
+	}
+	whole := reached
+	if d.call.GetState() == "finished" {
+		whole = behind
+	}
+	d.walk(placed{root, ""}, whole)
+}
+
+// touch notes that a part has begun, and so have those around it.
+func (d *drawing) touch(path string) {
+	for !d.touched[path] {
+		d.touched[path] = true
+		path = path[:max(strings.LastIndexByte(path, '.'), 0)]
+	}
+}
+
+// walk notes how far a part is, given what the part around it knows, and says whether it has ended well.
+func (d *drawing) walk(p placed, at reach) (ended bool) {
+	switch {
+	case d.Skipped[p.path]:
+		at = leftOut
+	case at == ahead && d.touched[p.path]:
+		at = reached
+	}
+	_, open := d.ToCome[p.path]
+	if p.Kind == tree.KindSleep && at == reached && !open && d.Live {
+		at = behind
+	}
+	d.reach[p.path] = at
+	inner, other := at, tree.Path(p.path, orElse)
+	if p.OrElse != nil && d.touched[other] {
+		if ended = d.walk(placed{p.OrElse, other}, at); at != leftOut {
+			inner, d.reach[p.path] = reached, reached
+		}
+	}
+	switch p.Kind {
+	case tree.KindStep:
+		ended = ended || d.byPath[p.path].finished()
+	case tree.KindPipeline:
+		ended = d.walkPipeline(p, inner) || ended
+	case tree.KindParallel:
+		if inner == behind && p.Errors == tree.Collect { // its members may have failed half way
+			inner = reached
+		} else if inner == reached && d.ToCome[p.path] > 0 {
+			inner = ahead
+		}
+		for _, member := range p.Parts {
+			d.walk(placed{member, tree.Path(p.path, member.Label)}, inner)
+		}
+	}
+	return ended || at >= behind
+}
+
+func (d *drawing) walkPipeline(p placed, at reach) (ended bool) {
+	last := -1 // that has begun
+	for i, member := range p.Parts {
+		if member.Label != "" && d.touched[tree.Path(p.path, member.Label)] {
+			last = i
+		}
+	}
+	ended = at == reached
+	for i, member := range p.Parts {
+		next, path := ahead, p.path
+		switch {
+		case at >= behind:
+			next = at
+		case i < last:
+			next = behind
+		case ended:
+			next = reached
+		}
+		if member.Label != "" { // else it is the list of a funnel, whose members stand beside the target
+			path = tree.Path(path, member.Label)
+		}
+		ended = d.walk(placed{member, path}, next)
+	}
+	return ended
+}
+
+// withoutCall is the state of a step, or a map, that has no call.
+func (d *drawing) withoutCall(path string) string {
+	for around := path; around != ""; around = around[:max(strings.LastIndexByte(around, '.'), 0)] {
+		if s := d.byPath[around]; s != nil && s.taken {
+			return takenOver
+		}
+	}
+	switch at := d.reach[path]; {
+	case at == leftOut:
+		return skipped
+	case at == behind && d.CutAt == 0:
+		return notKept
+	}
+	return notBegun
+}
+
+// slept is the state of a sleep; empty: it is not known.
+func (d *drawing) slept(path string) string {
+	at, known := d.reach[path]
+	if _, open := d.ToCome[path]; open {
+		return "sleeping"
+	}
+	switch {
+	case !known, at == reached:
+		return ""
+	case at == behind:
+		return "over"
+	}
+	return d.withoutCall(path)
+}
