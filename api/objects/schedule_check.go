@@ -28,7 +28,9 @@ func (o *Service) checkTickData(ctx context.Context, op string, find func(kv.Vie
 		if err != nil {
 			return err
 		}
-		err = target.CheckArguments(op, to, args)
+		if err = target.CheckArguments(op, to, args); err == nil && data != "" {
+			return checkTickList(view, op, to, args)
+		}
 		var refused *messages.Error
 		if data == "" && errors.As(err, &refused) {
 			return refused.WithHint("give its arguments with --schedule-data of flowcli, schedule_data of the API: a list, or an object with their names")

@@ -58,3 +58,19 @@ func TestASavedWorkflowIsASocket(t *testing.T) {
 		}
 	}
 }
+
+func TestTheScheduleOfASavedMapBringsAList(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(2)
+	s.RaiseLevel()
+	s.Create(&messages.Object{Name: "w", Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{BuiltinEcho: true,
+		Overrides: []*messages.Override{{Function: "workflow", Code: `{"pipeline": [{"map": "sample.emit_one"}]}`}}}}})
+	s.Create(&messages.Object{Name: "w", Kind: messages.Kind_KIND_SOCKET, Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "w", Queue: "q", Task: "workflow"}}})
+	for data, ok := range map[string]bool{`["apple"]`: false, `[["apple"]]`: true} {
+		_, err := s.Objects.Update(s.Within(), connect.NewRequest(&messages.UpdateRequest{Kind: messages.Kind_KIND_SOCKET, Name: "w", Fields: []string{"socket.schedule_data"},
+			Object: &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{ScheduleData: data}}}}))
+		if (err == nil) != ok || err != nil && !strings.Contains(err.Error(), "is no list") {
+			t.Errorf("%s: %v", data, err)
+		}
+	}
+}
