@@ -45,7 +45,7 @@ func (w *Workflows) steer(ctx context.Context, op string, request *connect.Reque
 func (w *Workflows) Answer(ctx context.Context, request *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	const op = "answer"
 	m := request.Msg
-	return w.change(ctx, op, m.Id, m.Owner, request.Header(), func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
+	response, err := w.change(ctx, op, m.Id, m.Owner, request.Header(), func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
 		subject := "workflow " + m.Id
 		answer := &messages.Answer{Workflow: id.Bytes(), Event: m.Event, Path: m.Path, Refuse: m.Refuse, Reason: m.Reason, By: who}
 		switch {
@@ -68,6 +68,7 @@ func (w *Workflows) Answer(ctx context.Context, request *connect.Request[message
 		answer.Value = value
 		return answer, w.cluster.Stow(ctx, id.Partition(), messages.MaxInline, true, []*[]byte{&answer.Value})
 	})
+	return response, w.whyUnawaited(ctx, m, err)
 }
 
 // change sends a command about a workflow to its partition, and tells how it stands then.
@@ -129,6 +130,11 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
+	if err := w.Calls.DropLetterOf(bounded, old); err != nil {
+		// The same key finds the rerun again, and comes here again.
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "it runs again as workflow %s, but may still be a dead letter: %s", calls.IDText(c.Id), reasonOf(err)).
+			WithHint("send it again with the same key, or drop the letter: `flowcli ls dead` shows it")
+	}
 	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
 		Dropped: enqueued.GetDropped(), Position: position}, nil)
 }
@@ -177,6 +183,9 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 		if err := w.givenBefore(ctx, start, old); err != nil {
 			return nil, err
 		}
+	}
+	if err := w.keepSkipped(ctx, op, subject, start, old); err != nil {
+		return nil, err
 	}
 	return start, comesInFirst(start)
 }
