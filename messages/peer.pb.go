@@ -871,7 +871,7 @@ type WorkflowStanding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         CallState              `protobuf:"varint,1,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Progress      *Progress              `protobuf:"bytes,2,opt,name=progress,proto3" json:"progress,omitempty"`                                                                                      // steps that have ended, and that are known
-	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path
+	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path; 0 for a sleep that runs
 	Members       []*KeptMember          `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

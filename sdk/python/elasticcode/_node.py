@@ -28,9 +28,9 @@ class Node:
         # FLOW_JOIN or FLOW_TOKEN of the user's own network must not count here, nor GIT_INDEX_FILE of a hook that runs the tests.
         self._environment = {name: value for name, value in os.environ.items() if not name.startswith(("FLOW_", "GIT_DIR", "GIT_INDEX", "GIT_WORK"))}
 
-    def flowcli(self, *arguments: str) -> str:
+    def flowcli(self, *arguments: object) -> str:
         """Runs a command on this node, and gives what it printed. One that fails raises FlowError."""
-        return self._run(_program("flowcli"), *arguments)
+        return self._run(_program("flowcli"), *map(str, arguments))
 
     def spawn(self, module: str | ModuleType, *options: str, directory: str | os.PathLike[str] = ".") -> None:
         """Serves the functions of a module as they are in a directory, committed or not. options are those of `flowcli spawn`."""

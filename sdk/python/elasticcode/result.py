@@ -79,6 +79,8 @@ class Result(Generic[R]):
     """
 
     def __init__(self, id: str = "", *, network: _wire.Network | None = None) -> None:
+        if not id and network is None:  # get() would wait for ever for it to be sent
+            raise Refused(f"{id!r} is no id of a call: submit() gives a Result, whose id names it anywhere")
         self._id, self._network = id, network
         self._durable = _Once()  # or refused
         self._batch: Batch | None = None

@@ -62,6 +62,8 @@ class Socket(Sockets, Generic[P, R]):
     def __init__(self, function: str | Callable[..., Any]) -> None:
         if isinstance(function, str):
             self.name = function
+        elif isinstance(function, Socket):
+            raise Refused(f"{function!r} is a socket already")
         elif function.__module__ == "__main__":
             raise Refused(f"{function.__qualname__} stands in the program itself; the network runs functions of a module in a repository")
         else:

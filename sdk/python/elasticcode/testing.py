@@ -15,9 +15,9 @@ import asyncio
 import contextlib
 import difflib
 import inspect
-import warnings
 import json
 import traceback
+import warnings
 from collections.abc import Coroutine, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar, copy_context

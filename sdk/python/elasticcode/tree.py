@@ -45,6 +45,8 @@ def document(part: Part) -> dict[str, Any]:
         raise Refused(f"{part.__qualname__} lives in this process alone; the network runs functions at the top of a module in a repository")
     if isinstance(part, str) and re.fullmatch(r"[^\W\d][\w-]*(\.[^\W\d][\w-]*)+", part):
         raise Refused(f"{part!r} is a text, no part of a workflow: write Socket({part!r}); a call in it is written socket.step(…), not socket(…)")
+    if isinstance(part, (list, tuple)) and any(isinstance(member, (Tree, Sockets)) for member in part):
+        raise Refused(f"{part!r} is a list, no part of a workflow: write parallel([…]) for all at once, or pipeline([…]) for one after the other")
     if inspect.isfunction(part):
         raise Refused(f"{part.__name__} is a function of this process, no part of a workflow: write Socket({part.__name__})")
     raise Refused(f"{part!r} is a value, no part of a workflow: a call in it is written socket.step(…), not socket(…)")
@@ -112,7 +114,11 @@ class Tree(Generic[R]):
     def __iter__(self) -> Iterator[Any]:
         raise TypeError("this workflow has not been sent: iterate over tree.submit()")
 
-    if not TYPE_CHECKING:
+    if not TYPE_CHECKING:  # which would take it for something that can be awaited
+
+        def __await__(self):
+            raise TypeError("this workflow has not been sent: await tree.submit()")
+
         __getattr__ = _guesses.missing(_guesses.OF_TREES)
 
     def __repr__(self) -> str:

@@ -165,7 +165,7 @@ class Calls(unittest.TestCase):
                     raise Refused("nobody heard of the second call")
                 return {"calls": [{"id": f"x-{0 if last else 1:04x}", "state": "finished", "result": "1"}]}
 
-        long, short = Result(), Short()
+        long, short = Result(network=object()), Short(network=object())
         batch = Batch(Told(), "x-0000", [long, short])
         for i, sent in enumerate(batch.results):
             sent._accepted(f"x-{i:04x}", batch)
@@ -342,7 +342,7 @@ class Mistakes(unittest.TestCase):
                 self.assertRaisesRegex(Refused, "in quotes", method, path)
 
     def test_get_takes_a_time_as_text(self) -> None:
-        self.assertRaisesRegex(TimeoutError, "after 0.001 s", Result().get, "1ms")
+        self.assertRaisesRegex(TimeoutError, "after 0.001 s", Result(network=object()).get, "1ms")
 
 
 if __name__ == "__main__":
