@@ -41,11 +41,11 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	g.applier.events = g.events
 	g.applier.news, g.guard.news, g.peers.writing = g.peers.tell, g.peers.tell, g.guard.written
 	g.layer = shareLayer(c.Layer)
+	g.time = &logTime{clock: s.clock, others: s.parts.Clocks, applied: func() int64 { return g.applier.at().time }} // before raft: it may lead at once
 	if err := g.startRaft(); err != nil {
 		g.events.close()
 		return nil, errors.Join(err, g.layer.close(), g.closeStores())
 	}
-	g.time = &logTime{clock: s.clock, others: s.parts.Clocks, applied: func() int64 { return g.applier.at().time }}
 	g.batcher = startBatcher(g.time.stamp, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
 	go g.supervise()
 	return g, nil
