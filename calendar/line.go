@@ -52,7 +52,7 @@ func parse(text string) (f fields, err error) {
 		parts = append([]string{"0"}, parts...)
 	}
 	if len(parts) != len(six) {
-		return f, fmt.Errorf("it has %d fields, not five or six", len(parts))
+		return f, fmt.Errorf("it needs five or six fields, and has %d", len(parts))
 	}
 	for i, into := range []*uint64{&f.second, &f.minute, &f.hour, &f.day, &f.month, &f.weekday} {
 		if *into, err = six[i].parse(parts[i]); err != nil {

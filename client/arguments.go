@@ -93,6 +93,9 @@ type CallError struct {
 }
 
 func (e *CallError) Error() string {
+	if e.Call == nil {
+		return "there is no call: look at the error that came in its place"
+	}
 	text := fmt.Sprintf("call %s of %s: %s", e.Call.GetId(), e.Call.GetSocket(), e.Call.GetState())
 	if path := e.Call.GetError().GetPath(); path != "" { // of a workflow
 		text += " at " + tree.Place(path)

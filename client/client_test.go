@@ -343,6 +343,9 @@ func TestIDsOfABatchFollowEachOther(t *testing.T) {
 }
 
 func TestValueOfACallThatFailedSaysWhy(t *testing.T) {
+	if err := client.Value(nil, nil); !strings.Contains(err.Error(), "there is no call") {
+		t.Errorf("without a call: %v", err)
+	}
 	call := &messages.CallInfo{Id: "x", Socket: "s", State: "failed", Error: &messages.Failure{Type: "ValueError", Message: "no"}}
 	var e *client.CallError
 	if err := client.Value(call, new(any)); !errors.As(err, &e) || !strings.Contains(err.Error(), "ValueError: no") {

@@ -55,6 +55,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		{"", "both.js", "g()"},
 		{"tools.backup-all", "", "save(*words,**variables) load(*words,**variables)"},
 		{"x", "", "the repository has several; name the file (--modulepath) of one: deep/one/x.js, deep/two/x.js"},
+		{"deep", "", "no file in its folder deep is executable; for programs: git update-index --chmod=+x"},
 		{"dos", "", "its lines end with CRLF"},
 		{"broken", "", "cannot be read by Node.js"},
 		{"order", "", "the repository has no such module; there are: orders, "},

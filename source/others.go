@@ -63,6 +63,10 @@ func inOtherLanguage(tree *object.Tree, name, base string, all []string) (module
 	case 1:
 		return found[0], nil
 	case 0:
+		if _, err := tree.Tree(base); err == nil {
+			return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module, and no file in its folder %s is executable", base).
+				WithHint("for programs: git update-index --chmod=+x FILE, and commit; modules are: %s", list(name, slices.Compact(names)))
+		}
 		return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module").
 			WithHint("there are: %s", list(name, slices.Compact(names)))
 	}

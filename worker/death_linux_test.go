@@ -242,7 +242,7 @@ func TestModuleThatCannotBeImportedIsToldWithItsTraceback(t *testing.T) {
 	} {
 		s := start(t, code)
 		e := exited(s, "exited with status 70")
-		if !strings.Contains(e.Tail, want) || e.Loaded {
+		if !strings.Contains(e.Tail, want) || strings.Contains(e.Tail, "importlib") || e.Loaded {
 			t.Errorf("%s: tail %q, loaded %v", code, e.Tail, e.Loaded)
 		}
 	}

@@ -80,7 +80,7 @@ if [[ $0 -ef $BASH_SOURCE ]]; then echo main; fi
 }
 
 func TestProgramsSayWhyTheyDoNotStart(t *testing.T) {
-	for code, want := range map[string]string{"echo\n": "no first line like #!", "#!/bin/sh\r\n": "CRLF", "#!/no/ruby\n": "missing: /no/ruby"} {
+	for code, want := range map[string]string{"echo\n": "no first line like #!", "#!/bin/sh\r\n": "CRLF", "#!/usr/bin/env sh\r\n": "CRLF", "#!/no/ruby\n": "missing: /no/ruby"} {
 		s := inShell(t, code, map[string]string{"f": "functions.sh"})
 		expect[Ready](s)
 		if f := s.call("f").Failure; !strings.Contains(f.GetMessage(), want) {

@@ -9,6 +9,7 @@ import traceback
 
 OWN = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 LOOP = os.path.join(os.path.dirname(os.__file__), "asyncio", "")  # it calls the functions that are coroutines
+IMPORTS = (os.path.join(os.path.dirname(os.__file__), "importlib", ""), "<frozen importlib.")  # what loads the module
 MAX_ARGUMENTS = 4096  # bytes of JSON, as in messages/failure.go
 MAX_BASES = 16  # classes that an exception's own is derived from, as in messages/bounds.go
 
@@ -57,7 +58,7 @@ def cut_own_frames(error: BaseException | None) -> None:
     while error is not None and id(error) not in seen:
         seen.add(id(error))
         tb = error.__traceback__
-        while tb is not None and tb.tb_frame.f_code.co_filename.startswith((OWN, LOOP)):
+        while tb is not None and tb.tb_frame.f_code.co_filename.startswith((OWN, LOOP, *IMPORTS)):
             tb = tb.tb_next
         error.__traceback__ = tb
         while tb is not None:

@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 
 CLEANS_UP = 1.5  # seconds for a program that was told to end, before the node ends all
 LAST = 1000  # characters of what a program said last
+NOT_FOUND = 127  # the status of env and of shells for a program that is not there
+CRLF = "its lines end with CRLF; save it with LF"
 
 # The script's first word is the command that does nothing: many scripts end with "$@".
 SOURCE = 'source "$1" : "${@:2}"; source "$2"; shift 2; "$@"'
@@ -91,6 +93,8 @@ class Scripts:
             printed = output.decode("utf-8", "backslashreplace")
             sys.stderr.write(printed)  # it is no result now, and many scripts complain there
             last = said.last or printed.strip().rpartition("\n")[2][:LAST]
+            if status == NOT_FOUND and name in self.programs and first_line(argv[0]).endswith(b"\r\n"):
+                last = CRLF  # env looks for an interpreter whose name ends with CR, and speaks of options
             raise ExitStatus("%s %s%s" % (name, how, last and ": " + last))
         return value_of(output)
 
@@ -106,16 +110,20 @@ def check(values: tuple, named: dict[str, Any]) -> None:
         raise ValueError("an argument has a NUL character, which no program can be given: send it as base64")
 
 
+def first_line(program: str) -> bytes:
+    with open(program, "rb") as file:
+        return file.readline(200)
+
+
 def why_not(program: str, error: OSError) -> str:
     """Names the cause where the system's own words mislead: they are about the program's first line."""
     if error.errno not in (errno.ENOENT, errno.ENOEXEC) or not os.path.isfile(program):
         return str(error.strerror)
-    with open(program, "rb") as file:
-        first = file.readline(200)
+    first = first_line(program)
     if not first.startswith(b"#!"):
         return "it is no program for this machine, and has no first line like #!/bin/sh"
     if first.endswith(b"\r\n"):
-        return "its lines end with CRLF; save it with LF"
+        return CRLF
     return "its interpreter is missing: " + first[2:].decode(errors="replace").strip()
 
 
