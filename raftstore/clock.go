@@ -69,7 +69,7 @@ func (c *clock) look() (passed, ahead time.Duration) {
 func (c *clock) compare(by time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, ahead := c.look(); known {
+	if _, ahead := c.look(); known && !plant.On(plant.LeapBelieved) {
 		if c.wrong = by > farAhead; c.wrong {
 			c.ahead = ahead - by // also where the node has started with that clock
 		}
