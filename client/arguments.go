@@ -13,7 +13,10 @@ import (
 
 // Named are arguments by name; as an argument of Run or of a step, its members become
 // named ones.
-type Named = tree.Named
+type Named map[string]any
+
+// ByName makes it a tree.Named.
+func (n Named) ByName() map[string]any { return n }
 
 // Request makes the request that runs a socket's function with arguments. Each
 // becomes JSON text: a json.RawMessage goes out as it is, anything else as
@@ -21,7 +24,7 @@ type Named = tree.Named
 func Request(socket string, args ...any) (*messages.RunRequest, error) {
 	m := &messages.RunRequest{Socket: socket}
 	for i, arg := range args {
-		named, ok := arg.(Named)
+		named, ok := arg.(tree.Named)
 		if !ok {
 			text, err := jsonText(arg)
 			if err != nil {
@@ -30,7 +33,7 @@ func Request(socket string, args ...any) (*messages.RunRequest, error) {
 			m.Positional = append(m.Positional, text)
 			continue
 		}
-		for name, value := range named {
+		for name, value := range named.ByName() {
 			text, err := jsonText(value)
 			if err != nil {
 				return nil, messages.Errorf(messages.Invalid, "run", "socket "+socket, "argument %s is not JSON: %v", name, err)

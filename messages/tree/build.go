@@ -25,7 +25,7 @@ func (s Socket) Step(args ...any) *Part {
 		case Option:
 			arg(p)
 		case Named:
-			for name, value := range arg {
+			for name, value := range arg.ByName() {
 				written, err := text(value)
 				if p.Named == nil {
 					p.Named = map[string]json.RawMessage{}
@@ -40,8 +40,8 @@ func (s Socket) Step(args ...any) *Part {
 	return p
 }
 
-// Named are arguments by name. They may stand among the arguments of a step, and so may an Option.
-type Named map[string]any
+// Named are arguments by name, as a client.Named has them. They may stand among the arguments of a step, and so may an Option.
+type Named interface{ ByName() map[string]any }
 
 // StepWithoutInput calls the socket with these arguments alone.
 func (s Socket) StepWithoutInput(args ...any) *Part {

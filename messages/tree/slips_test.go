@@ -6,7 +6,7 @@ import (
 )
 
 func TestAStepTakesNamedArgumentsAndOptions(t *testing.T) {
-	p := Socket("shop.pay").Step(3, Named{"to": "bob"}, Priority(2))
+	p := Socket("shop.pay").Step(3, byName{"to": "bob"}, Priority(2))
 	if err := Check(p); err != nil || len(p.Args) != 1 || string(p.Named["to"]) != `"bob"` || p.Priority != 2 {
 		t.Errorf("%+v: %v", p, err)
 	}
@@ -26,3 +26,7 @@ func TestWordsOfOtherToolsAreAnswered(t *testing.T) {
 		}
 	}
 }
+
+type byName map[string]any
+
+func (n byName) ByName() map[string]any { return n }
