@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -75,16 +76,14 @@ func (w *Network) ports() map[int]bool {
 	return taken
 }
 
+// Nodes' ports lie below those that Linux gives outgoing connections (ip_local_port_range in ip(7), from 32768):
+// one of these could take a node's port while that is down.
+const leastPort, mostPort = 10_000, 32_000
+
 // freePorts finds three free ports in a row.
 func freePorts(host string, taken map[int]bool) (int, error) {
 	for range 200 {
-		l, err := net.Listen("tcp", host+":0")
-		if err != nil {
-			return 0, err
-		}
-		base := l.Addr().(*net.TCPAddr).Port
-		l.Close()
-		free := base < 65000
+		base, free := leastPort+rand.N(mostPort-leastPort), true
 		for p := base - 2; p <= base+2; p++ {
 			free = free && !taken[p]
 		}
