@@ -16,7 +16,7 @@ import (
 // thousand have 25 MiB.
 const (
 	garbagePercent = 200
-	garbageBytes   = 56 << 20
+	garbageBytes   = 48 << 20
 	stacksPercent  = 350
 	mostGarbage    = 128 << 20
 	leastPercent   = 25 // when very much is in use: large values, say
