@@ -103,3 +103,18 @@ func TestAFailureSaysWhereItsStepRan(t *testing.T) {
 		t.Errorf("below its level a list fails with %v", f)
 	}
 }
+
+func TestAnEventThatNobodyAnswersIsNamed(t *testing.T) {
+	for level, want := range map[uint32]string{
+		messages.LevelUnanswered - 1: "it has not ended within 1s", // as replicas of the release before have it
+		messages.LevelUnanswered:     "nobody has answered the event go within 1s",
+	} {
+		w := WorldAt(t, level)
+		w.Do(WorkflowOf(t, "run", `{"event": "go", "timeout": "1s"}`, "1"))
+		w.Later(Second)
+		w.Ticks()
+		if f := w.Ended("run").Error; f.GetMessage() != want {
+			t.Errorf("at level %d it fails with %v", level, f)
+		}
+	}
+}

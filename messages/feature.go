@@ -45,7 +45,8 @@ package messages
 //	   loops: an answer in the last place of a workflow that was an answer takes its place, and cycles are refused
 //	   long lists: workflows join and split large lists in pieces, and so up to the size of any value
 //	   forced: a processor may keep all CPUs of a node
-const FeatureLevel = 7
+//	8  events: the failure of an event that nobody answered in time names it
+const FeatureLevel = 8
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
 const LevelAccess = 2
@@ -169,3 +170,6 @@ const LevelLoops = 7
 
 // LevelLongLists is the level from which on workflows join and split large lists in pieces.
 const LevelLongLists = 7
+
+// LevelUnanswered is the level from which on the failure of an event that nobody answered in time names it.
+const LevelUnanswered = 8

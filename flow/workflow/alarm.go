@@ -72,12 +72,22 @@ func (e *Engine) ring(n uint32) {
 	default:
 		e.halt(n)
 		e.Source = nil
-		e.fails(Step{Part: n}, timedOut(e.part(n).Time))
+		e.fails(Step{Part: n}, e.overdue(n))
 	}
 }
 
 func timedOut(milliseconds int64) *messages.Failure {
 	return &messages.Failure{Type: "timeout", Message: "it has not ended within " + tree.TimeText(time.Duration(milliseconds)*time.Millisecond)}
+}
+
+// overdue is the failure of a limit whose time is over. What it bounds is the part behind it.
+func (e *Engine) overdue(limit uint32) *messages.Failure {
+	milliseconds := e.part(limit).Time
+	f := timedOut(milliseconds)
+	if p := e.part(limit + 1); p.Kind == messages.PartKind_PART_EVENT && e.Level >= messages.LevelUnanswered {
+		f.Message = "nobody has answered the event " + p.Event + " within " + tree.TimeText(time.Duration(milliseconds)*time.Millisecond)
+	}
+	return f
 }
 
 // halt ends all that is under way of a part, which has neither ended nor failed.

@@ -31,6 +31,9 @@ func (o oracle) part(p *tree.Part, path string, input json.RawMessage) (json.Raw
 	result, failed := o.own(p, path, input)
 	if failed == Never && p.Timeout != 0 {
 		failed = &Failure{path, "timeout", "it has not ended within " + tree.TimeText(p.Timeout)}
+		if p.Kind == tree.KindEvent {
+			failed.Message = "nobody has answered the event " + p.Event + " within " + tree.TimeText(p.Timeout)
+		}
 	}
 	if failed == nil || failed == Never || p.OrElse == nil {
 		return result, failed

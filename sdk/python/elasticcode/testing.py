@@ -120,7 +120,8 @@ class Local(_wire.Here):
             except _Never:
                 if "timeout" not in part:
                     raise
-                raise _Failed("timeout", "it has not ended within " + _time(part["timeout"]), path) from None
+                what = f"nobody has answered the event {part['event']}" if "event" in part else "it has not ended"
+                raise _Failed("timeout", f"{what} within {_time(part['timeout'])}", path) from None
         except _Failed as failed:
             if "or_else" not in part:
                 raise
