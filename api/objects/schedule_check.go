@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/elasticcode/flow/api/rpc"
@@ -28,14 +27,7 @@ func (o *Service) checkTickData(ctx context.Context, op string, find func(kv.Vie
 		if err != nil {
 			return err
 		}
-		if err = target.CheckArguments(op, to, args); err == nil && data != "" {
-			return checkTickList(view, op, to, args)
-		}
-		var refused *messages.Error
-		if data == "" && errors.As(err, &refused) {
-			return refused.WithHint("give its arguments with --schedule-data of flowcli, schedule_data of the API: a list, or an object with their names")
-		}
-		return target.ExplainSpread(err, &data, args)
+		return target.CheckTick(op, to, args, data)
 	})
 }
 

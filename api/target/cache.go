@@ -31,7 +31,8 @@ type Socket struct {
 // which many sockets may share.
 type function struct {
 	signature signature
-	unchecked bool // there is none to check the arguments against
+	unchecked bool   // there is none to check the arguments against
+	saved     string // the document of a saved workflow
 }
 
 // Cache finds sockets in the model. What it read is kept until the model
@@ -143,6 +144,7 @@ func targetOf(view kv.View, name string, functionOf func(socket *messages.Object
 func readFunction(view kv.View, socket *messages.Object) (f function) {
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 	task, ok := model.TaskOf(view, socket)
+	f.saved = savedTree(processor, socket.GetSocket().GetFunction())
 	if f.unchecked = !ok || takesAll(processor, task); !f.unchecked {
 		f.signature = signature{function: socket.GetSocket().GetFunction(), parameters: givenByCaller(model.TaskArguments(view, task.Id))}
 	}

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -29,6 +30,20 @@ func TickArguments(s *messages.Schedule, nominal int64) (*messages.Arguments, er
 	return new(messages.Arguments), nil
 }
 
+// CheckTick refuses arguments with which each tick of a schedule would fail. data is what they were made of.
+func CheckTick(op string, to *Socket, args *messages.Arguments, data string) error {
+	err := CheckArguments(op, to, args)
+	if wrong := to.lacksList(args, data != ""); err == nil && wrong != "" {
+		return messages.Errorf(messages.Invalid, op, "socket "+to.Name, "%s", wrong).
+			WithHint(`a schedule's data are spread over the arguments, so put the list in a list: --schedule-data '[["a", "b"]]'`)
+	}
+	var refused *messages.Error
+	if data == "" && errors.As(err, &refused) {
+		return refused.WithHint("give its arguments with --schedule-data of flowcli, schedule_data of the API: a list, or an object with their names")
+	}
+	return ExplainSpread(err, &data, args)
+}
+
 // Misfit says why the function behind a socket, as the code is now, does not take
 // what the socket's schedule sends; "": it does. Data fit when they are set, and
 // may not when the code has changed: then ticks are left out.
@@ -44,7 +59,7 @@ func Misfit(view kv.View, socket string, s *messages.Schedule) string {
 	if err != nil {
 		return fmt.Sprintf("%s%s: %v", wrongArguments, to.signature, err)
 	}
-	return ""
+	return to.lacksList(args, len(s.GetData()) > 0)
 }
 
 // ExplainMisfit adds to why a call failed that its socket's schedule makes no more
@@ -74,7 +89,7 @@ func Future(view kv.View, object *messages.Object) *Socket {
 	if at < 0 {
 		return nil
 	}
-	t.unchecked = takesAll(processor, tasks[at])
+	t.unchecked, t.saved = takesAll(processor, tasks[at]), savedTree(processor, tasks[at].GetTask().GetFunction())
 	t.signature = signature{function: tasks[at].GetTask().GetFunction(), parameters: givenByCaller(model.TaskArguments(view, tasks[at].Id))}
 	return t
 }

@@ -1,6 +1,8 @@
 package tasks_test
 
 import (
+	"net/http"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -8,6 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/api/apitest"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // TestASavedWorkflowIsASocket: what it takes is what its tree does with the value that comes in.
@@ -72,5 +75,16 @@ func TestTheScheduleOfASavedMapBringsAList(t *testing.T) {
 		if (err == nil) != ok || err != nil && !strings.Contains(err.Error(), "is no list") {
 			t.Errorf("%s: %v", data, err)
 		}
+	}
+	for i, row := range []struct{ data, refusal string }{{`["apple"]`, `bring it "apple", which is no list`}, {"", "bring it the time"}, {`[["apple"]]`, ""}} {
+		_, err := s.Objects.Create(s.Within(), connect.NewRequest(&messages.CreateRequest{Object: &messages.Object{Name: "w" + strconv.Itoa(i), Kind: messages.Kind_KIND_SOCKET,
+			Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "w", Queue: "q", Task: "workflow", Scheduled: true, Cron: "@daily", ScheduleData: row.data}}}}))
+		if (err == nil) != (row.refusal == "") || err != nil && !strings.Contains(err.Error(), row.refusal) {
+			t.Errorf("made with %q: %v", row.data, err)
+		}
+	}
+	plan, err := messagesconnect.NewComposeClient(http.DefaultClient, s.URL).Plan(s.Within(), connect.NewRequest(&messages.ComposeRequest{Text: `workflows: [{name: v, map: sample.emit_one, socket: {cron: "@daily", data: '["apple"]'}}]`}))
+	if err != nil || !strings.Contains(strings.Join(plan.Msg.Warnings, ""), "which is no list") {
+		t.Errorf("a document gives %v, %v", plan, err)
 	}
 }

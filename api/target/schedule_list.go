@@ -1,0 +1,49 @@
+package target
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// lacksList says that a tick, with data or without, brings no list to a saved workflow which begins with a map;
+// "": it does, or need not.
+func (f function) lacksList(args *messages.Arguments, data bool) string {
+	brings := "nothing"
+	switch {
+	case !data:
+		brings = "the time"
+	case len(args.Positional) > 0:
+		brings = string(bytes.TrimSpace(args.Positional[0]))
+	}
+	if f.saved == "" || len(args.Named) > 0 || strings.HasPrefix(brings, "[") {
+		return ""
+	}
+	if root, err := tree.Read([]byte(f.saved)); err != nil || !needsList(root) {
+		return ""
+	}
+	return fmt.Sprintf("its workflow begins with a map, and a tick would bring it %.60s, which is no list", brings)
+}
+
+// savedTree gives the document that a function of a processor answers with; "": it is no saved workflow.
+func savedTree(processor *messages.Object, function string) string {
+	if p := processor.GetProcessor(); p.GetBuiltinEcho() {
+		for _, saved := range p.Overrides {
+			if saved.Function == function {
+				return saved.Code
+			}
+		}
+	}
+	return ""
+}
+
+// needsList says whether a part fails at once unless a list comes in.
+func needsList(p *tree.Part) bool {
+	for p.OrElse == nil && p.Kind == tree.KindPipeline && len(p.Parts) > 0 {
+		p = p.Parts[0]
+	}
+	return p.OrElse == nil && p.Kind == tree.KindMap && len(p.Over) == 0
+}
