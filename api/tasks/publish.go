@@ -143,7 +143,7 @@ func (t *Service) publishOf(ctx context.Context, m *messages.PublishRequest, key
 		}
 		for _, taker := range takers {
 			if err := target.CheckArguments(opPublish, target.Read(view, taker.Socket), args); err != nil {
-				return err
+				return target.ExplainSpread(err, m.Data, args)
 			}
 		}
 		group := messages.GroupID(queue.GetQueue().Partition)

@@ -64,7 +64,6 @@ func TestRefusalsGetWhatWasMeant(t *testing.T) {
 	both := messages.Errorf(messages.Invalid, "update", "a", "it has both").WithHint("say which with --schedule-type")
 	interval := &messages.UpdateRequest{Object: &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{Interval: 5}}}}
 	for says, err := range map[string]error{
-		"put it in a list": withSpread(bare, `{"a":1}`),
 		"-m crawler.tasks": withModuleMeant(bare, "./crawler/tasks.py"),
 		"--cron ''":        withTypeMeant(both, interval),
 	} {

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -94,7 +93,7 @@ func (c *cli) publish(ctx context.Context, request *messages.PublishRequest) (er
 	}
 	published, err := net.Publish(ctx, request)
 	if err != nil {
-		return resumable(withSpread(err, request.GetData()), request.Id)
+		return resumable(err, request.Id)
 	}
 	if published.Duplicate {
 		c.sentBefore(key, "publish "+published.Id)
@@ -107,15 +106,6 @@ func (c *cli) publish(ctx context.Context, request *messages.PublishRequest) (er
 	}
 	_, err = fmt.Fprintln(c.out, published.Id)
 	return err
-}
-
-// withSpread adds to a refusal of arguments how the data became them, as the network does for a call.
-func withSpread(err error, data string) error {
-	reason, hint := sentence(err)
-	if hint != "" || !strings.Contains(reason, "wrong arguments for ") || !strings.HasPrefix(data, "{") && !strings.HasPrefix(data, "[") {
-		return err
-	}
-	return hinted{err, "a list or an object is spread over the arguments; to send one as a value, put it in a list"}
 }
 
 func publishedDocument(p *messages.PublishResponse) document.Object {
