@@ -61,6 +61,7 @@ type fake struct {
 	ends      <-chan struct{}                                        // Run answers when it is closed; nil: at once
 	looked    func(*messages.CallInfo) *messages.CallInfo            // what GetCall shows of a call
 	notices   []*messages.Notice                                     // what a listener hears
+	level     uint32                                                 // the network's feature level
 	cpus      int32                                                  // how many a new processor gets at most; 0: all it asks for
 	gate      *messages.Gate                                         // of each socket
 	conflicts int                                                    // updates that are refused since the version moved on
@@ -381,7 +382,7 @@ func (f *fake) GetNetwork(context.Context, *connect.Request[messages.GetNetworkR
 	if f.onNetwork != nil {
 		f.onNetwork()
 	}
-	info := &messages.NetworkInfo{NetworkId: "6f1c", Name: "flow", LossesTolerated: 1, Version: "1.0", Cpus: 6, CpusUsed: 5}
+	info := &messages.NetworkInfo{NetworkId: "6f1c", Name: "flow", LossesTolerated: 1, Version: "1.0", Cpus: 6, CpusUsed: 5, FeatureLevel: f.level}
 	for _, o := range f.objects {
 		if o.Kind == messages.Kind_KIND_NODE {
 			info.Nodes = append(info.Nodes, o)

@@ -64,8 +64,11 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 }
 
 // occupants are the other processors that have CPUs where a processor may run, those
-// with the most first.
+// with the most first. Where nodes lend the CPUs of idle slots, none keeps any from another.
 func (c *cli) occupants(ctx context.Context, o *messages.Object) (others []occupant) {
+	if info, err := c.network.Network(ctx); err == nil && info.FeatureLevel >= messages.LevelLent {
+		return nil
+	}
 	pin := o.GetProcessor().GetHostname()
 	called := newNames(c.network).of(ctx)
 	// Where the network does not say, it is as if there were none.

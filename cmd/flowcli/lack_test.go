@@ -42,6 +42,16 @@ func TestWhoWaitsForACPUHearsWhoHasThem(t *testing.T) {
 	}
 }
 
+func TestOthersAreNotBlamedWhereCPUsAreLent(t *testing.T) {
+	for level, want := range map[uint32]string{1: "has 2: older has 1\n", messages.LevelLent: "has 2: the network has no more\n"} {
+		f := crowded()
+		f.cpus, f.level = 2, level
+		if r := newShell(t, f).run("add", "processor", "-n", "proc1", "-g", repo, "-m", "my.module", "-w", "5"); !strings.Contains(r.err, want) {
+			t.Errorf("level %d: %s", level, r.err)
+		}
+	}
+}
+
 func TestProcessorThatAsksForMoreCPUsThanThereAre(t *testing.T) {
 	s := newShell(t, &fake{cpus: 2})
 	add := []string{"add", "processor", "-n", "proc1", "-g", repo, "-m", "my.module", "-w"}
