@@ -20,7 +20,7 @@ import (
 type repositoryValue struct{ textValue }
 
 func (v *repositoryValue) Set(typed string) error {
-	if err := v.textValue.Set(typed); err != nil || !isPathHere(typed) {
+	if err := v.textValue.Set(typed); err != nil || !isPathHere(typed) && !isDirectoryHere(typed) {
 		return err
 	}
 	top, err := git(context.Background(), typed, "rev-parse", "--show-toplevel")
@@ -35,6 +35,12 @@ func (v *repositoryValue) Set(typed string) error {
 func isPathHere(typed string) bool {
 	first, _, _ := strings.Cut(filepath.ToSlash(typed), "/")
 	return first == "." || first == ".."
+}
+
+// isDirectoryHere says whether a directory is named without "./" in front. To git, what has a colon is an address.
+func isDirectoryHere(typed string) bool {
+	info, err := os.Stat(typed)
+	return err == nil && info.IsDir() && !filepath.IsAbs(typed) && !strings.Contains(typed, ":")
 }
 
 func fileURL(path string) string { return (&url.URL{Scheme: "file", Path: path}).String() }

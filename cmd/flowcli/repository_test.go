@@ -46,6 +46,11 @@ func TestTheRepositoryHereIsSpawned(t *testing.T) {
 	if p, _ := f.find(messages.Kind_KIND_PROCESSOR, "hello"); p.GetProcessor().GetGitrepo() != "file://"+top {
 		t.Errorf("processor: %v", p)
 	}
+	t.Chdir(filepath.Dir(top))
+	s.run("add", "processor", "-n", "beside", "-g", filepath.Base(top), "-m", "hello")
+	if p, _ := f.find(messages.Kind_KIND_PROCESSOR, "beside"); p.GetProcessor().GetGitrepo() != "file://"+top {
+		t.Errorf("by the name of its directory: %v", p)
+	}
 }
 
 func TestDevRunsTheOnlyModuleAndKeepsToThisMachine(t *testing.T) {
