@@ -91,6 +91,7 @@ class Socket(Sockets, Generic[P, R]):
             request["data"] = _values.encode(k or list(a), "an argument")
         return _batch.send(request)
 
+    @_guesses.advises(_guesses.FOR_SOCKET_OPTIONS)
     def options(
         self,
         *,
@@ -117,6 +118,7 @@ class Socket(Sockets, Generic[P, R]):
         other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
         return other
 
+    @_guesses.advises(_guesses.FOR_STREAMS)
     def stream(self, over: Iterable[Any], *, concurrency: int = 1024, ordered: bool = True, errors: str = "stop") -> Iterator[Any]:
         """Calls the function with each element, so many at a time, and gives the values in order, or with ordered=False as they end.
 
@@ -129,7 +131,7 @@ class Socket(Sockets, Generic[P, R]):
             raise Refused("errors is stop or collect, and concurrency at least 1")
         due: queue.SimpleQueue[Result[Any]] = queue.SimpleQueue()
         in_order: deque[Result[Any]] = deque()
-        rest, quarter = elements_of(over), max(1, concurrency // 4)
+        rest, quarter = elements_of(over, frames=1), max(1, concurrency // 4)
         more, under_way, fast = True, 0, _FAST if isinstance(over, Sized) else 0
         while more or under_way:
             while more and under_way <= concurrency - (1 if fast < _FAST else quarter):
@@ -183,6 +185,7 @@ class Socket(Sockets, Generic[P, R]):
         tree: Tree[R] = self.step(*a, **k)
         return Tree({**tree.document, "input": False})
 
+    @_guesses.advises(_guesses.FOR_MAPS)
     def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
         """A workflow that calls the function for each element, of what comes in if none are given.
 

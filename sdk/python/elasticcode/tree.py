@@ -52,10 +52,13 @@ def document(part: Part) -> dict[str, Any]:
     raise Refused(f"{part!r} is a value, no part of a workflow: a call in it is written socket.step(…), not socket(…)")
 
 
-def elements_of(over: Iterable[Any]) -> Iterator[Any]:
-    """What a map or a stream goes through. A text is more often a file's name or content than meant as its characters."""
+def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
+    """What a map or a stream goes through. A text is more often a file's name or content than meant as its characters.
+
+    So many frames of this package lie between this and the line that is warned of.
+    """
     if isinstance(over, str):
-        warnings.warn("each character of this text becomes a call: give a list, such as text.splitlines(), or list(text) if that is meant", stacklevel=3)
+        warnings.warn("each character of this text becomes a call: give a list, such as text.splitlines(), or list(text) if that is meant", stacklevel=2 + frames)
     if isinstance(over, os.PathLike):
         raise Refused(f"{over!r} is the name of a file, and no list: for its lines give path.read_text('utf-8-sig').splitlines()")
     if type(over).__name__ == "DataFrame":  # which gives the names of its columns
@@ -75,6 +78,7 @@ class Tree(Generic[R]):
     def __init__(self, document: dict[str, Any]) -> None:
         self.document = document
 
+    @_guesses.advises(_guesses.FOR_SENDING)
     def submit(self, *given: Any, key: str | None = None) -> Result[R]:
         """Sends it, with the value that its first part gets."""
         if given and isinstance(given[0], (Tree, Sockets)):
@@ -88,8 +92,9 @@ class Tree(Generic[R]):
             request["data"] = _values.encode(given[0])
         return _batch.send(request)
 
-    def run(self, *given: Any) -> R:
-        return self.submit(*given).get()
+    @_guesses.advises(_guesses.FOR_SENDING)
+    def run(self, *given: Any, key: str | None = None) -> R:
+        return self.submit(*given, key=key).get()
 
     def then(self, part: Part) -> Tree[Any]:
         """The same with a part behind it, which gets its result. Calling a tree with a part does so and sends it."""
@@ -99,10 +104,12 @@ class Tree(Generic[R]):
 
     __call__ = submit
 
+    @_guesses.advises(_guesses.FOR_MAPS)
     def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
         """Does this tree for each element, as Socket.map does one call."""
         return Tree({"map": self.document, **({} if over is None else {"over": list(elements_of(over))}), **_of_list(concurrency, errors)})
 
+    @_guesses.advises(_guesses.FOR_TREE_OPTIONS)
     def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[R]:
         """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end."""
         return Tree({**self.document, **_options(name, timeout, or_else, on_error)})
@@ -141,11 +148,13 @@ def _of_list(concurrency: int | None, errors: str | None) -> dict[str, Any]:
     return {name: value for name, value in (("concurrency", concurrency), ("errors", errors)) if value is not None}
 
 
+@_guesses.advises(_guesses.FOR_LISTS)
 def pipeline(parts: Sequence[Part], *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[Any]:
     """Gives each part the result of the one before. or_else does its work if it fails; on_error is told of a failure."""
     return Tree({"pipeline": _documents(parts), **_options(name, timeout, or_else, on_error)})
 
 
+@_guesses.advises(_guesses.FOR_LISTS)
 def parallel(
     members: Sequence[Part],
     *,
@@ -160,6 +169,7 @@ def parallel(
     return Tree({"parallel": _documents(members), **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})
 
 
+@_guesses.advises(_guesses.FOR_LISTS)
 def funnel(
     members: Sequence[Part],
     target: Part | None = None,
@@ -183,6 +193,7 @@ def sleep(time: float | str) -> Tree[Any]:
     return Tree({"sleep": time})
 
 
+@_guesses.advises({})
 def event(name: str, *, gives: str | None = None, timeout: float | str | None = None, or_else: Part | None = None) -> Tree[Any]:
     """Hands on what comes in when somebody answers: Result.answer. gives is input, answer or both; a refusal fails the part."""
     fields: dict[str, Any] = {"event": name, **_options("", timeout, or_else, None)}
@@ -191,6 +202,7 @@ def event(name: str, *, gives: str | None = None, timeout: float | str | None = 
     return Tree(fields)
 
 
+@_guesses.advises({})
 def segment(
     socket: Part,
     tuples: Iterable[Sequence[Any]],

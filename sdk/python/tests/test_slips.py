@@ -7,7 +7,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode import Result, Socket, pipeline  # noqa: E402
+from elasticcode import Result, Socket, event, parallel, pipeline  # noqa: E402
 from elasticcode.errors import Refused  # noqa: E402
 
 f = Socket("m.f")
@@ -23,6 +23,33 @@ class Slips(unittest.TestCase):
         ):
             with self.subTest(words), self.assertRaisesRegex(Refused, words):
                 slip()
+
+    def test_wrong_arguments_get_what_to_write(self):
+        for slip, words in (
+            (lambda: f.options(retry=3), "'retry'; retries= says"),
+            (lambda: f.options(retires=3), "did you mean retries"),
+            (lambda: f.options(timeout=3), "timelimit= bounds an attempt"),
+            (lambda: f.options(colour=3), "it takes key, priority"),
+            (lambda: f.step().options(key="a"), r"tree.submit\(value, key"),
+            (lambda: f.step().options(retries=3), r"socket.options\(retries"),
+            (lambda: f.step().run(1, timeout=3), r"get\(timeout"),
+            (lambda: f.step()(name="a"), "one value, without a name"),
+            (lambda: pipeline(f, f), "stand in one list"),
+            (lambda: parallel([f], max_workers=3), "concurrency= says"),
+            (lambda: f.map([1], to="bob"), r"socket.step\(…\).map"),
+            (lambda: f.map([1], [2]), "each call gets one element"),
+            (lambda: f.stream([1], retries=2), r"\.stream\("),
+            (lambda: event("a", "3d"), "given by name"),
+            (lambda: f.map(7), "^'int' object is not iterable$"),
+        ):
+            with self.subTest(words), self.assertRaisesRegex(TypeError, words):
+                slip()
+
+    def test_a_warning_names_the_line_that_was_written(self):
+        for slip in (lambda: f.map("ab"), lambda: f.step().map("ab"), lambda: next(f.stream(""), None)):
+            with self.assertWarns(UserWarning) as warned:
+                slip()
+            self.assertEqual(warned.filename, __file__)
 
     def test_a_tree_is_sent_before_it_is_awaited(self):
         async def wait():
