@@ -159,7 +159,7 @@ type PartInfo struct {
 	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`                                                                                // run, pipeline, parallel, map, sleep or event
 	Socket        string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`                                                                            // of a step, and of a map of one
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                                              // of a step and of an event
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                                              // empty: a part with others in it has begun and is not known to have finished
 	Call          string                 `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`                                                                                // id of a step's call; empty: there is none
 	Counts        map[string]uint32      `protobuf:"bytes,6,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // of a map: its members by their states, "taken over" and "to come" among them
 	unknownFields protoimpl.UnknownFields
@@ -844,6 +844,7 @@ type SubmitResponse struct {
 	Duplicate     bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was known already
 	Position      *Position              `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
 	Dropped       bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"` // the call has ended, and its record is gone
+	Warning       string                 `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`  // of a rerun, for people: the old workflow's dead letter stays
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -911,6 +912,13 @@ func (x *SubmitResponse) GetDropped() bool {
 		return x.Dropped
 	}
 	return false
+}
+
+func (x *SubmitResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type SubmitBatchRequest struct {
@@ -10335,13 +10343,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"NamedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_data\"\x9d\x01\n" +
+	"\x05_data\"\xb7\x01\n" +
 	"\x0eSubmitResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"\xf7\x01\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\x12\x18\n" +
+	"\awarning\x18\x06 \x01(\tR\awarning\"\xf7\x01\n" +
 	"\x12SubmitBatchRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04data\x18\x02 \x03(\tR\x04data\x12\x0e\n" +

@@ -130,13 +130,14 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
-	if err := w.Calls.DropLetterOf(bounded, old); err != nil {
+	warning, err := w.Calls.DropLetterOf(bounded, old)
+	if err != nil {
 		// The same key finds the rerun again, and comes here again.
 		return nil, messages.Errorf(messages.Unavailable, op, subject, "it runs again as workflow %s, but may still be a dead letter: %s", calls.IDText(c.Id), reasonOf(err)).
 			WithHint("send it again with the same key, or drop the letter: `flowcli ls dead` shows it")
 	}
 	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
-		Dropped: enqueued.GetDropped(), Position: position}, nil)
+		Dropped: enqueued.GetDropped(), Position: position, Warning: warning}, nil)
 }
 
 // again makes the command that runs a workflow again.

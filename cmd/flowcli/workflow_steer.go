@@ -169,10 +169,13 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 		}
 		request.Id = workflowOf(cmd.Context(), net, id)
 		sent, err := net.Rerun(cmd.Context(), request)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case *wait:
+		}
+		if sent.Warning != "" {
+			c.notef("%s", sent.Warning)
+		}
+		if *wait {
 			call, err := c.awaitWorkflow(cmd.Context(), net, sent.Id, 0)
 			if err != nil {
 				return err

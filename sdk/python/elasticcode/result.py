@@ -7,6 +7,7 @@ import contextlib
 import sys
 import threading
 import time
+import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, cast
 
@@ -160,26 +161,36 @@ class Result(Generic[R]):
     def _wait(self, timeout: float | None) -> None:
         until = None if timeout is None else time.monotonic() + timeout
         left, asked, moving = _wire.TURN, False, _notebook.Moving.of(self)
+        seen: Mapping[str, Any] = {}
         with _wire.lent_cpu(blocks=True):
             while self._call is None and self._error is None:
                 if until is not None:
                     left = until - time.monotonic()
                     if left <= 0 and asked:
-                        raise Timeout(f"call {self._id or 'that is being sent'} has not ended after {timeout:g} s; it goes on")
+                        raise Timeout(f"call {self._id or 'that is being sent'} has not ended after {timeout:g} s; it goes on{self._why(seen)}")
                 wait, asked = min(_wire.TURN, moving.pause if moving else _wire.TURN, max(left, 0.001)), True
                 if self._durable.wait(wait) and self._error is None:
-                    self._fetch(wait)
+                    seen = self._fetch(wait)
                     if moving and self._batch is None:  # no workflow is in a batch
                         moving.draw()
 
-    def _fetch(self, wait: float) -> None:
+    def _why(self, call: Mapping[str, Any]) -> str:
+        """What a call waits for. Of one that has answered with a workflow, that tells more."""
+        if call.get("workflow"):
+            with contextlib.suppress(FlowError):
+                call = (self._network or _wire.current()).ask("Tasks/GetCall", {"id": call["workflow"]}, patience=0)
+        return f" ({call['waiting']})" if call.get("waiting") else ""
+
+    def _fetch(self, wait: float) -> Mapping[str, Any]:
+        """Waits a while for its end, and gives how it stands if the node tells."""
         batch = self._batch  # whoever asks may take it away meanwhile
         if batch is not None:
             batch.fetch(self, wait)
-            return
+            return {}
         call = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
         if call.get("state") in _ENDS:
             self._ended(call)
+        return call
 
     def _ask(self, method: str, request: dict[str, Any], wait: float = 0.0) -> dict[str, Any]:
         return (self._network or _wire.current()).ask(method, request, wait)
@@ -331,7 +342,10 @@ class Result(Generic[R]):
         request = {"id": self._workflow()["id"], "from": _path(start), "key": _wire.new_key(), "sameCode": same_code}
         if given is not ...:
             request["data"] = _values.encode(given)
-        return Result(str(self._ask("Workflows/Rerun", request)["id"]), network=self._network)
+        sent = self._ask("Workflows/Rerun", request)
+        if sent.get("warning"):
+            warnings.warn(sent["warning"], stacklevel=2)
+        return Result(str(sent["id"]), network=self._network)
 
     def tree(self, path: str = "") -> str:
         """The workflow's tree with what has become of each part, as `flowcli workflow show` prints it; or the part at a path."""

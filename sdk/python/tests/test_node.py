@@ -274,12 +274,34 @@ class Node(unittest.TestCase):
         subprocess.run([str(BIN / "flowcli"), "workflow", "save", "-"], input=tree, text=True, check=True, capture_output=True)
         sent = Socket("asks").submit(1)
         sent.wait_for("approved")
+        self.assertRaisesRegex(Timeout, r"it goes on \(waits for an answer to approved", sent.get, 0.05)
         sent.refuse("approved", "too late")
         self.assertEqual(sent.exception(60).message, "too late")
         again = sent.rerun()
         again.wait_for("approved")
         again.answer("approved")
         self.assertEqual(again.get(60), 1)
+
+    def test_who_reruns_is_told_of_a_dead_letter_that_stays(self):
+        def flowcli(*args, env=None, input=None):
+            return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=True, capture_output=True)
+
+        def letters():
+            return flowcli("ls", "dead", "-s", "fails_at_once").stdout
+
+        flowcli("workflow", "save", "-", input=json.dumps({"name": "fails_at_once", "run": SAMPLE + "fail"}))
+        flowcli("add", "user", "-n", "ada")
+        flowcli("add", "privilege", "-u", "ada", "-n", "RUN_TASK", "--on", SAMPLE + "*")
+        flowcli("add", "privilege", "-u", "ada", "-n", "READ_SOCKET")
+        ada = {**os.environ, "FLOW_TOKEN": flowcli("token", "add", "-u", "ada").stdout.strip(), "PYTHONPATH": str(ROOT / "sdk/python")}
+        sent = Socket("fails_at_once").submit("because")
+        self.assertEqual(sent.exception(60).message, "because")
+        self.assertIn("flowcli dead drop " + sent.id, flowcli("rerun", sent.id, env=ada).stderr)
+        program = subprocess.run([sys.executable, "-c", f"from elasticcode import Result; Result({sent.id!r}).rerun()"], env=ada, text=True, check=True, capture_output=True)
+        self.assertIn("flowcli dead drop " + sent.id, program.stderr)
+        self.assertIn(sent.id, letters())
+        self.assertEqual(flowcli("rerun", sent.id).stderr, "")
+        self.assertNotIn(sent.id, letters())
 
     def test_a_workflow_ends_though_its_sender_is_gone(self):
         program = f"""

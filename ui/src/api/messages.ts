@@ -191,6 +191,7 @@ export interface SubmitResponse {
   duplicate?: boolean;
   position?: Position;
   dropped?: boolean;
+  warning?: string;
 }
 
 export interface SubmitBatchRequest {
