@@ -89,8 +89,11 @@ type drawing struct {
 	plan bool // nothing has run, so parts have no state
 	info *messages.WorkflowInfo
 
-	reach   map[string]reach // by path
-	touched map[string]bool  // paths of the parts that are known to have begun
+	reach     map[string]reach  // by path
+	touched   map[string]bool   // paths of the parts that are known to have begun
+	answers   map[string]string // by the path of an event: what its history says behind the name
+	given     map[int]bool      // entries of the history that are among them
+	unreached []placed          // events that the workflow is not known to have come to
 }
 
 func (d *drawing) line(text string) {
@@ -200,11 +203,17 @@ func (d *drawing) became(p placed, part *messages.PartInfo) (text string) {
 			part.Call, text = s.id, text+s.detail
 		}
 	case tree.KindMap:
+		part.State = d.around(p.path)
 		part.Counts, text = d.count(p.path)
+	case tree.KindPipeline, tree.KindParallel:
+		part.State = d.around(p.path)
 	case tree.KindEvent:
 		if state := d.withoutCall(p.path); state == skipped || state == takenOver {
 			part.State = state
 			return state
+		}
+		if _, surveyed := d.reach[p.path]; !surveyed { // it is in a member of a map
+			d.takeAnswer(p)
 		}
 		part.State, text = d.answered(p.Event, p.path)
 		if d.Again && d.reach[p.path] == behind && (part.State == notBegun || part.State == notAnswered) {

@@ -139,7 +139,7 @@ func TestALoopIsShownByItsLatestRound(t *testing.T) {
 
 func TestTheAnswerToOneOfTwoEqualEventsNamesItsPart(t *testing.T) {
 	r := NewRun(&messages.CallInfo{Id: "w", Awaits: []*messages.Awaited{{Event: "ok", Path: "0"}, {Event: "ok", Path: "1"}}})
-	if _, text := r.answered("ok", "1"); !strings.HasSuffix(text, "answer w ok --path 1") {
+	if _, text := (&drawing{Run: r}).answered("ok", "1"); !strings.HasSuffix(text, "answer w ok --path 1") {
 		t.Errorf("it says %q", text)
 	}
 }
@@ -152,7 +152,7 @@ func TestPartsWithoutACallSayWhy(t *testing.T) {
 	r.Again, r.Live, r.Skipped, r.ToCome = true, true, map[string]bool{"0": true}, map[string]uint32{"5": 0, "5.1": 0}
 	root := read(t, `{"pipeline": [{"pipeline": ["a", {"event": "e"}]}, "b", {"event": "f"}, {"sleep": 1}, {"map": {"pipeline": ["c"]}},
 		{"parallel": [{"sleep": 2}, {"sleep": 3}]}, {"sleep": 4}, "d"]}`)
-	shows(t, r, root, "", `
+	info := shows(t, r, root, "", `
 ├ 0     pipeline
 │ ├ 0.0   a  skipped
 │ └ 0.1   event e  skipped
@@ -165,6 +165,15 @@ func TestPartsWithoutACallSayWhy(t *testing.T) {
 │ └ 5.1   sleep 3s  sleeping
 ├ 6     sleep 4s  not begun
 └ 7     d  not begun`)
+	around := map[string]string{}
+	for _, p := range info.Parts {
+		if p.Kind == "pipeline" || p.Kind == "parallel" || p.Kind == "map" {
+			around[p.Path] = p.State
+		}
+	}
+	if !maps.Equal(around, map[string]string{"0": "skipped", "4": "finished", "5": ""}) {
+		t.Errorf("parts with others in them are %v", around)
+	}
 	shows(t, r, root, "4.0.0", "\n└ 4.0.0 c  taken over")
 }
 
@@ -174,4 +183,16 @@ func TestARefusalSaysWhoAndThenWhy(t *testing.T) {
 			t.Errorf("%q is told as %q", note, got)
 		}
 	}
+}
+
+func TestAnAnswerCountsForOneEvent(t *testing.T) {
+	r := NewRun(&messages.CallInfo{Id: "w", Events: []*messages.Event{{Name: "answered", Note: "ok by ada"}, {Name: "answered", Note: "ok by bob"}}})
+	r.Live, r.ToCome = true, map[string]uint32{"2": 0}
+	shows(t, r, read(t, `{"pipeline": [{"event": "ok"}, {"event": "ok"}, {"sleep": 1}, {"event": "ok"}]}`), "", `
+├ 0     event ok  answered by ada
+├ 1     event ok  answered by bob
+├ 2     sleep 1s  sleeping
+└ 3     event ok  not begun`)
+	r.ToCome = nil
+	shows(t, r, read(t, `{"pipeline": [{"map": "a"}, {"event": "ok"}, "b"]}`), "1", "\n└ 1     event ok  answered by ada")
 }

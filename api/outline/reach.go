@@ -36,7 +36,16 @@ func (d *drawing) survey(root *tree.Part) {
 	if d.call.GetState() == "finished" {
 		whole = behind
 	}
-	d.walk(placed{root, ""}, whole)
+	for again := true; again; {
+		d.answers, d.given, d.unreached, again = map[string]string{}, map[int]bool{}, nil, false
+		d.walk(placed{root, ""}, whole)
+		for _, p := range d.unreached { // an answer that is left over tells that the workflow has come further
+			if _, ok := d.takeAnswer(p); ok && !d.touched[p.path] {
+				d.touch(p.path)
+				again = true
+			}
+		}
+	}
 }
 
 // touch notes that a part has begun, and so have those around it.
@@ -69,6 +78,13 @@ func (d *drawing) walk(p placed, at reach) (ended bool) {
 	switch p.Kind {
 	case tree.KindStep:
 		ended = ended || d.byPath[p.path].finished()
+	case tree.KindEvent:
+		if inner == ahead {
+			d.unreached = append(d.unreached, p)
+		} else if inner != leftOut {
+			how, ok := d.takeAnswer(p)
+			ended = ended || ok && !strings.HasPrefix(how, wasRefused)
+		}
 	case tree.KindPipeline:
 		ended = d.walkPipeline(p, inner) || ended
 	case tree.KindParallel:
@@ -139,4 +155,17 @@ func (d *drawing) slept(path string) string {
 		return "over"
 	}
 	return d.withoutCall(path)
+}
+
+// around is the state of a part with others in it; empty: it has begun, and only those tell more.
+func (d *drawing) around(path string) string {
+	at, known := d.reach[path]
+	switch state := d.withoutCall(path); {
+	case !known, at == reached:
+		return ""
+	case at == behind && state != takenOver:
+		return "finished"
+	default:
+		return state
+	}
 }

@@ -38,6 +38,26 @@ test("a workflow is answered, and goes on before one's eyes", async () => {
   await visitor.done(page);
 });
 
+test("parts without a call say why", async () => {
+  const workflow = JSON.stringify({ pipeline: ["media.poster", { pipeline: [{ sleep: "1ms" }] }, { event: "approved" }, { pipeline: [{ sleep: "1h" }, "media.publish"] }] });
+  const { id: first = "" } = await network.ask("Tasks/Submit", { workflow, data: '"alps"' });
+  const waits = (id: string) => until("it waits for somebody", async () => !!(await call(id)).awaits?.length);
+  await waits(first);
+  await network.ask("Workflows/Answer", { id: first, event: "approved", refuse: true, reason: "no" });
+  const page = await visitor.visit(`${network.url}/ui/calls/${first}`);
+  for (const name of [/sleep 1ms over/, /event approved refused/, /sleep 1h not begun/]) await page.getByRole("row", { name }).waitFor();
+  const { id = "" } = await network.ask("Workflows/Rerun", { id: first, from: "2", data: '"dunes"' });
+  await waits(id);
+  await network.ask("Workflows/Answer", { id, event: "approved" });
+  await page.goto(`${network.url}/ui/calls/${id}`);
+  for (const name of [/media.poster skipped/, /^pipeline skipped/, /event approved answered/, /sleep 1h sleeping/, /media.publish not begun/])
+    await page.getByRole("row", { name }).waitFor();
+  await page.getByRole("row", { name: "pipeline running", exact: true }).waitFor();
+  await network.ask("Tasks/CancelCall", { id });
+  await page.getByRole("row", { name: /^pipeline not finished/ }).waitFor();
+  await visitor.done(page);
+});
+
 test("a workflow that failed says where, and is run again from there", async () => {
   const page = await visitor.visit(`${network.url}/ui/workflows?state=failed`);
   await page.getByRole("link", { name: "premiere" }).first().click();

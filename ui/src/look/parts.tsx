@@ -9,10 +9,11 @@ import { visible } from "./text";
 const signs: Record<string, string> = {
   finished: "✓", failed: "✗", expired: "✗", cancelled: "⊘", running: "●", queued: "…", received: "…", waiting: "◔",
   up: "●", down: "✗", ready: "✓", starting: "…", building: "…", paused: "‖", stopped: "■", deleting: "⊘", on: "●", off: "■", behind: "…",
+  answered: "✓", over: "✓", "taken over": "✓", refused: "✗", sleeping: "◔",
 };
 const tones: Record<string, string> = {
   finished: "good", ready: "good", up: "good", on: "good", failed: "bad", expired: "bad", down: "bad", running: "busy", starting: "warn", building: "warn",
-  paused: "warn", waiting: "warn", behind: "warn",
+  paused: "warn", waiting: "warn", behind: "warn", answered: "good", over: "good", refused: "bad", sleeping: "busy",
 };
 
 export function State({ of }: { of: string | undefined }) {

@@ -1,8 +1,9 @@
 import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
-import type { Awaited } from "../api/messages";
+import type { Awaited, SubmitResponse } from "../api/messages";
 import { refresh } from "../live/live";
 import { Dialog, Problem } from "../look/parts";
+import { Text } from "../look/text";
 import { go, href } from "../place";
 
 /** AnswerDialog answers an event that a workflow waits for, or refuses it: then the part fails. */
@@ -45,13 +46,28 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
 export function RerunDialog({ id, from, close }: { id: string; from: string; close: () => void }) {
   const [data, setData] = useState("");
   const [error, setError] = useState<Refusal>();
+  const [warned, setWarned] = useState<SubmitResponse>();
+  const show = (sent: SubmitResponse) => (refresh(), go(href(`/calls/${sent.id}`)), close());
   const again = () => {
     setError(undefined);
     ask("Workflows/Rerun", { id, from, ...(data.trim() ? { data } : {}) }).then(
-      (sent) => (refresh(), go(href(`/calls/${sent.id}`)), close()),
+      (sent) => (sent.warning ? setWarned(sent) : show(sent)),
       (e: unknown) => setError(told(e)),
     );
   };
+  if (warned)
+    return (
+      <Dialog title="It runs again" close={() => show(warned)}>
+        <p className="warn">
+          <Text>{warned.warning}</Text>
+        </p>
+        <footer>
+          <button className="main" onClick={() => show(warned)}>
+            Show the new workflow
+          </button>
+        </footer>
+      </Dialog>
+    );
   const where = from === "" ? "from where it failed" : from === "root" ? "from its beginning" : `from part ${from} on`;
   return (
     <Dialog title={`Run again ${where}`} close={close}>

@@ -8,6 +8,7 @@ import { Text } from "../look/text";
 import { between, lasting, millis, useNow } from "../look/time";
 import { href, Link } from "../place";
 import { AnswerDialog, RerunDialog } from "./dialogs";
+import { outlineOf, stateOf, type Outline } from "./state";
 import { membersOf, stepsOf, treeOf, under, type Part } from "./tree";
 
 const most = 1000;
@@ -22,6 +23,8 @@ export function Tree({ call }: { call: CallInfo }) {
   const first = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: most } : undefined, every);
   const failed = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, states: ["failed", "expired"] } : undefined, every);
   const open = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, unfinished: true } : undefined, every);
+  // The node reads all steps for this. A question keeps its first pace, so one that has grown large is asked for by another name.
+  const told = useLive("Workflows/Get", small.data ? { id: call.id ?? "", path: large ? "root" : "" } : undefined, large ? Math.max(every, 5000) : every);
   const root = treeOf(call);
   if (!root) return null;
   return (
@@ -33,7 +36,7 @@ export function Tree({ call }: { call: CallInfo }) {
         return (
           <>
             {total > most + 1 && <p className="muted">{total.toLocaleString()} steps and more have begun. Shown are the first {most.toLocaleString()}, what is under way, and what failed.</p>}
-            <Parts call={call} root={root} steps={stepsOf(call.id ?? "", [...all.values()].sort((a, b) => millis(a.received) - millis(b.received)))} />
+            <Parts call={call} root={root} outline={outlineOf(told.data?.parts ?? [])} steps={stepsOf(call.id ?? "", [...all.values()].sort((a, b) => millis(a.received) - millis(b.received)))} />
           </>
         );
       }}
@@ -47,7 +50,7 @@ interface Span {
   to: number;
 }
 
-function Parts({ call, root, steps }: { call: CallInfo; root: Part; steps: CallInfo[] }) {
+function Parts({ call, root, outline, steps }: { call: CallInfo; root: Part; outline: Outline; steps: CallInfo[] }) {
   const over = ended(call.state);
   const now = useNow(over ? 60_000 : 500);
   const [again, setAgain] = useState<string>();
@@ -55,7 +58,7 @@ function Parts({ call, root, steps }: { call: CallInfo; root: Part; steps: CallI
   const span: Span = { from: millis(call.received), to: Math.max(over ? millis(call.finished) : now, millis(call.received) + 1) };
   const rows: { part: Part; depth: number }[] = [];
   const add = (part: Part, depth: number) => {
-    const begun = under(part, steps).length > 0;
+    const begun = under(part, steps).length > 0 || outline.of.has(part.path);
     if (part.role && part.role !== "target" && !begun) return; // what is only there for a failure
     rows.push({ part, depth });
     for (const inner of part.parts) add(inner, depth + 1);
@@ -80,7 +83,7 @@ function Parts({ call, root, steps }: { call: CallInfo; root: Part; steps: CallI
         </thead>
         <tbody>
           {rows.map(({ part, depth }) => (
-            <Row key={part.path + part.kind + depth} call={call} part={part} depth={depth} steps={steps} span={span} now={now} answer={setAwaited} again={over ? setAgain : undefined} />
+            <Row key={part.path + part.kind + depth} call={call} part={part} depth={depth} outline={outline} steps={steps} span={span} now={now} answer={setAwaited} again={over ? setAgain : undefined} />
           ))}
         </tbody>
       </table>
@@ -94,6 +97,7 @@ interface RowProps {
   call: CallInfo;
   part: Part;
   depth: number;
+  outline: Outline;
   steps: CallInfo[];
   span: Span;
   now: number;
@@ -101,21 +105,21 @@ interface RowProps {
   again: ((path: string) => void) | undefined;
 }
 
-function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
+function Row({ call, part, depth, outline, steps, span, now, answer, again }: RowProps) {
   const own = part.kind === "run" ? steps.findLast((step) => step.path === (part.path || undefined) || (!part.path && !step.path)) : undefined;
   const members = part.kind === "map" || part.kind === "segment" ? membersOf(part, steps) : [];
   const whole = !part.path && part.kind !== "run" ? { ...call, started: call.received ?? "" } : undefined; // its time is the workflow's own
   const inner = own ? [own] : whole ? [whole] : under(part, steps);
   const awaited = call.awaits?.find((a) => (a.path ?? "") === part.path);
-  const asks = call.awaits?.some((a) => a.path?.startsWith(`${part.path}.`)) ?? false;
-  const state = awaited || (asks && part.path) ? "waiting" : stateOf(call, part, own, inner);
+  const state = stateOf(call, part, own, inner, outline);
+  const begun = state !== "" && state !== "not begun" && state !== "skipped";
   return (
     <>
       <tr className={call.error && own?.error ? "broken" : ""}>
         <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * depth}rem)` }}>
           <span className="kind">{part.role || (part.kind === "run" ? "" : part.kind)}</span> {part.kind === "run" ? <Link to={href("/flow", { at: part.title.split(": ").at(-1) })}><Text>{part.title}</Text></Link> : <Text>{part.title}</Text>}
         </td>
-        <td>{state ? <State of={state} /> : <span className="muted">not begun</span>}</td>
+        <td>{begun ? <State of={state} /> : <span className="muted">{state}</span>}</td>
         <td className="number">{took(inner, now)}</td>
         <td className="span">
           <Bar of={inner} span={span} now={now} since={awaited ? millis(awaited.since) : undefined} />
@@ -129,7 +133,7 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
               Answer…
             </button>
           )}
-          {again && part.role === "" && depth > 0 && state && (
+          {again && part.role === "" && depth > 0 && begun && (
             <button className="quiet" onClick={() => again(part.path)} title="Run it again from this part on">
               Again from here…
             </button>
@@ -155,18 +159,6 @@ function Row({ call, part, depth, steps, span, now, answer, again }: RowProps) {
       ))}
     </>
   );
-}
-
-/** stateOf gives what became of a part by what became of the steps in it. */
-function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[]): string {
-  if (own) return own.state ?? "";
-  if (!part.path) return call.awaits?.length ? "waiting" : (call.state ?? "");
-  const answered = part.kind === "event" && call.events?.some((event) => event.name === "answered" && event.note?.split(" ")[0] === part.title.split(": ").at(-1));
-  if (answered) return "finished";
-  if (inner.length === 0) return "";
-  const open = inner.some((step) => !ended(step.state));
-  if (open) return "running";
-  return inner.some((step) => step.path !== undefined && step.error) ? "failed" : "finished";
 }
 
 const endOf = (step: CallInfo, now: number): number => (ended(step.state) ? millis(step.finished) : now);

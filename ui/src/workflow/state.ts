@@ -1,0 +1,38 @@
+import type { CallInfo, PartInfo } from "../api/messages";
+import { ended } from "../look/call";
+import type { Part } from "./tree";
+
+/** Outline is what the node tells of a workflow's parts, by path. Calls alone tell nothing of sleeps, nor why a part has no call. */
+export interface Outline {
+  of: Map<string, string>;
+  /** The states of all that is in a part. */
+  within: Map<string, Set<string>>;
+}
+
+export function outlineOf(parts: PartInfo[]): Outline {
+  const outline: Outline = { of: new Map(), within: new Map() };
+  for (const { path = "", state } of parts) {
+    if (!state) continue;
+    outline.of.set(path, state);
+    for (let dot = path.indexOf("."); dot >= 0; dot = path.indexOf(".", dot + 1)) {
+      const around = path.slice(0, dot);
+      outline.within.set(around, (outline.within.get(around) ?? new Set<string>()).add(state));
+    }
+  }
+  return outline;
+}
+
+/** stateOf gives what became of a part, whose own call and those of all in it are given; empty: it is not known. */
+export function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[], outline: Outline): string {
+  const told = outline.of.get(part.path);
+  if (own) return told === "taken over" ? told : (own.state ?? "");
+  if (!part.path) return call.awaits?.length ? "waiting" : (call.state ?? "");
+  if (call.awaits?.some((a) => `${a.path}.`.startsWith(`${part.path}.`))) return "waiting";
+  if (inner.some((step) => !ended(step.state))) return "running";
+  // The outline may be older than the calls.
+  if (told && !(told === "not begun" && inner.length > 0)) return told;
+  const within = outline.within.get(part.path) ?? new Set<string>();
+  if (within.has("refused") || inner.some((step) => step.error)) return "failed";
+  if (["sleeping", "not begun", "not answered"].some((state) => within.has(state))) return ended(call.state) ? "not finished" : "running";
+  return inner.length + within.size > 0 ? "finished" : "";
+}
