@@ -87,7 +87,7 @@ const judging = 20 * time.Second
 func checkModel(h History) (broken []Violation) {
 	byName := operationsOf(h)
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		switch porcupine.CheckOperationsTimeout(names, byName[name], judging) {
+		switch judge(byName[name], int64(len(h))) {
 		case porcupine.Illegal:
 			broken = append(broken, Violation{promiseModel, h[len(h)-1].At, fmt.Sprintf("no order of the %d operations on %s explains what they answered", len(byName[name]), name)})
 		case porcupine.Unknown:
@@ -95,6 +95,26 @@ func checkModel(h History) (broken []Violation) {
 		}
 	}
 	return broken
+}
+
+// judge looks for an order of operations. Each change that may never have been made, which returns at
+// the end, doubles the search. So it first leaves out those whose value nobody has read: what is
+// explained without them is explained with them, made last.
+func judge(all []porcupine.Operation, end int64) porcupine.CheckResult {
+	read := map[int64]bool{}
+	for _, op := range all {
+		read[op.Output.(modelReply).value] = true
+	}
+	for _, deletes := range []bool{false, true} {
+		likely := slices.DeleteFunc(slices.Clone(all), func(op porcupine.Operation) bool {
+			c := op.Input.(modelChange)
+			return op.Return == end && !read[c.value] && (!deletes || c.do != "delete")
+		})
+		if porcupine.CheckOperationsTimeout(names, likely, judging) == porcupine.Ok {
+			return porcupine.Ok
+		}
+	}
+	return porcupine.CheckOperationsTimeout(names, all, judging)
 }
 
 // operationsOf gives the operations on each name, with those that may have been

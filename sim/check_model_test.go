@@ -1,6 +1,9 @@
 package sim
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // operated is a run whose operations on the model are linearizable, after the
 // clean history: the update without an answer was made, and seen, before the
@@ -20,6 +23,16 @@ var operated = []string{
 
 func TestOperationsInSomeOrderAreClean(t *testing.T) {
 	if broken := Check(told(append(operated[:len(operated):len(operated)], kept...)...)); len(broken) > 0 {
+		t.Fatalf("found %v", broken)
+	}
+}
+
+func TestManyChangesThatWereNeverMadeAreClean(t *testing.T) {
+	lines := []string{"clients: op 1 create m", "clients: did 1 ok"}
+	for n := 2; n < 40; n++ {
+		lines = append(lines, fmt.Sprintf("clients: op %d %s m", n, []string{"create", "update", "delete"}[n%3]), fmt.Sprintf("clients: did %d unknown UNAVAILABLE", n))
+	}
+	if broken := Check(told(append(append(lines, "clients: op 40 get m", "clients: did 40 ok 1"), kept...)...)); len(broken) > 0 {
 		t.Fatalf("found %v", broken)
 	}
 }
