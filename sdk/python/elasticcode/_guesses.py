@@ -14,6 +14,8 @@ OF_SOCKETS = {
     **dict.fromkeys(("delay", "apply_async", "remote", "send"), "submit(…) sends a call, and gives a Result"),
     **dict.fromkeys(("s", "signature", "bind"), "step(…) is a part of a workflow"),
     "si": "step_without_input(…) is a part that gets these arguments alone",
+    "starmap": "map(tuples).options(spread=True) spreads each over the arguments",
+    "chunks": "segment(socket, tuples, size) calls it in groups",
 }
 OF_TREES = dict.fromkeys(("get", "result", "delay", "apply_async", "compute"), "it has not been sent: run() gives its value, submit() a Result")
 OF_RESULTS = {
@@ -32,6 +34,10 @@ def missing(guesses: Mapping[str, str]) -> Callable[[object, str], NoReturn]:
         raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}{advice}")
 
     return fail
+
+
+def no_chain(first: object, second: object) -> NoReturn:
+    raise TypeError("parts of a workflow are not joined by |: write pipeline([first, second])")
 
 
 # Arguments that others take, or that are taken elsewhere here. The empty name stands for too many positional ones.

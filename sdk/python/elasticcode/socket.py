@@ -205,6 +205,7 @@ class Socket(Sockets, Generic[P, R]):
 
     if not TYPE_CHECKING:
         __getattr__ = _guesses.missing(_guesses.OF_SOCKETS)
+        __or__ = _guesses.no_chain
 
     def __repr__(self) -> str:
         return f"Socket({self.name!r})"

@@ -24,7 +24,8 @@ from contextvars import ContextVar, copy_context
 from types import ModuleType
 from typing import Any, Callable, Union
 
-from . import _values, _wire
+from . import _check, _values, _wire
+from ._check import at as _at
 from ._node import Node, node
 from .call import _local
 from .errors import NotFound, Refused
@@ -78,7 +79,7 @@ class Local(_wire.Here):
                 given = _values.decode(request["data"]) if "data" in request else _NOTHING
                 value = self._workflow(request["workflow"], given)
             else:
-                value = self._step(request["socket"], *_arguments(request), "")
+                value = self._single(request["socket"], *_arguments(request))
             return {**answer, "state": "finished", "result": _values.encode(value, "the result")}
         except _Failed as failed:
             return {**answer, "state": "failed", "error": {**failed.failure, "bases": failed.bases, "args": failed.arguments}, "members": failed.members}
@@ -89,6 +90,7 @@ class Local(_wire.Here):
 
     def _workflow(self, document: str, given: Any) -> Any:
         root = _values.decode(document)
+        _check.check(root, self.functions, given is not _NOTHING)
         try:
             return self._part(root, "", given)
         except _Failed as failed:
@@ -97,9 +99,14 @@ class Local(_wire.Here):
                     self._part(root["on_error"], "", failed.failure)
             raise
 
-    def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
+    def _single(self, socket: str, args: list[Any], named: dict[str, Any]) -> Any:
         if socket not in self.functions:
             raise NotFound(f"there is no socket {socket}; there are: {', '.join(sorted(self.functions))}")
+        if reason := _check.misfit(self.functions[socket], socket, args, named):
+            raise Refused(reason)
+        return self._step(socket, args, named, "")
+
+    def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
         running = _local.set({**self._run.get(), "FLOW_CALL": _wire.new_key(), "FLOW_SOCKET": socket, "path": path})
         try:
             value = self.functions[socket](*args, **named)
@@ -110,7 +117,12 @@ class Local(_wire.Here):
             raise _Failed(_name(type(error)), str(error), path, error) from None
         finally:
             _local.reset(running)
-        return self._workflow(text, _NOTHING) if isinstance(value, Tree) else _values.decode(text)
+        if not isinstance(value, Tree):
+            return _values.decode(text)
+        try:
+            return self._workflow(text, _NOTHING)
+        except Refused as refusal:
+            raise _Failed("bad_workflow", str(refusal), path) from None
 
     def _part(self, part: Any, path: str, given: Any) -> Any:
         part = {"run": part} if isinstance(part, str) else part
@@ -262,10 +274,6 @@ def _time(value: float | str) -> str:
     if isinstance(value, str):
         return value
     return f"{value * 1000:g}ms" if value < 1 else f"{value:g}s"
-
-
-def _at(path: str, place: Any) -> str:
-    return f"{path}.{place}" if path else str(place)
 
 
 def _kind(value: Any) -> str:

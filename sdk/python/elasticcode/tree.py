@@ -107,12 +107,16 @@ class Tree(Generic[R]):
     @_guesses.advises(_guesses.FOR_MAPS)
     def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
         """Does this tree for each element, as Socket.map does one call."""
-        return Tree({"map": self.document, **({} if over is None else {"over": list(elements_of(over))}), **_of_list(concurrency, errors)})
+        each = self.document["run"] if list(self.document) == ["run"] else self.document
+        return Tree({"map": each, **({} if over is None else {"over": list(elements_of(over))}), **_of_list(concurrency, errors)})
 
     @_guesses.advises(_guesses.FOR_TREE_OPTIONS)
-    def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[R]:
-        """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end."""
-        return Tree({**self.document, **_options(name, timeout, or_else, on_error)})
+    def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None, spread: bool = False) -> Tree[R]:
+        """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end.
+
+        With spread, a step or a map of one spreads a list that comes in over the arguments, and a dict over the named ones.
+        """
+        return Tree({**self.document, **_options(name, timeout, or_else, on_error), **({"spread": True} if spread else {})})
 
     def __workflow__(self) -> dict[str, Any]:
         """What the network runs when a function returns a tree: the call gives what that gives."""
@@ -127,6 +131,7 @@ class Tree(Generic[R]):
             raise TypeError("this workflow has not been sent: await tree.submit()")
 
         __getattr__ = _guesses.missing(_guesses.OF_TREES)
+        __or__ = _guesses.no_chain
 
     def __repr__(self) -> str:
         text = repr(self.document)

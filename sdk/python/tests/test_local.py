@@ -78,6 +78,29 @@ class Trees(unittest.TestCase):
         for name, tree in built.items():
             self.assertEqual(tree.document, cases[name], name)
 
+    def test_what_a_node_refuses_is_refused(self):
+        of_documents = ("no kind", "two kinds", "an unknown field", "a field of another kind", "a number is no part", "no list", "arguments that are no list")
+        for case in GOLDEN["refused"]:
+            if case["name"] in of_documents:  # no builder writes these
+                continue
+            with self.subTest(case["name"]), testing.local(FUNCTIONS):
+                with self.assertRaises(Refused) as refused:
+                    Tree(case["tree"]).run([1])
+                self.assertIn(case["reason"], str(refused.exception))
+                self.assertEqual(str(refused.exception).startswith(f"run workflow: part {case['path']}: "), case["path"] != "")
+
+    def test_sockets_and_arguments_are_checked_before_anything_runs(self):
+        ran = []
+        note, add = Socket("note"), Socket("add_two")
+        with testing.local({**FUNCTIONS, "note": ran.append, "answers": lambda: Socket("nobody").step()}):
+            self.assertRaisesRegex(Refused, "part on_error: there is no socket nobody", pipeline([note], on_error=Socket("nobody")).run, 1)
+            self.assertRaisesRegex(Refused, "part 1.or_else: wrong arguments for add_two", pipeline([note, note.step().options(or_else=add)]).run, 1)
+            self.assertRaisesRegex(Refused, "nothing comes in", note.map().run)
+            self.assertRaisesRegex(Refused, "wrong arguments for add_two", add, 1)
+            self.assertEqual(Socket("answers").submit().exception().type, "bad_workflow")
+            self.assertEqual(add.map([(1, 2), (3, 4)]).options(spread=True).run(), [3, 7])
+        self.assertEqual(ran, [])
+
     def test_a_segment_keeps_what_its_step_says(self):
         built = segment(Socket("add_two").options(retries=1).step(10), [1, (2,), [3]], 2)
         self.assertIn(built.document, [case["tree"] for case in GOLDEN["cases"]])

@@ -40,6 +40,8 @@ class Slips(unittest.TestCase):
             (lambda: f.map([1], [2]), "each call gets one element"),
             (lambda: f.stream([1], retries=2), r"\.stream\("),
             (lambda: event("a", "3d"), "given by name"),
+            (lambda: f | f.step(), "write pipeline"),
+            (lambda: f.step() | f, "write pipeline"),
             (lambda: f.map(7), "^'int' object is not iterable$"),
         ):
             with self.subTest(words), self.assertRaisesRegex(TypeError, words):

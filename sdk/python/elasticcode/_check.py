@@ -1,0 +1,120 @@
+"""What a node refuses of a tree before anything runs, for testing.local: messages/tree has the same rules.
+
+Only what the builders of this package can get wrong is looked at.
+"""
+
+from __future__ import annotations
+
+import inspect
+import json
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from . import _time
+from .errors import Refused
+
+_YEARS = 10 * 365 * 86400
+_TIMES = {"sleep": (_YEARS, "ten years"), "timeout": (_YEARS, "ten years"), "timelimit": (_YEARS, "ten years"), "retry_delay": (3600, "1h")}
+_MOST_AT_ONCE, _MOST_RETRIES = 1024, 10_000
+_OF_STEPS = ("args", "named", "input", "only", "spread", "retries", "retry_delay", "timelimit", "no_retry")
+
+Functions = Mapping[str, Callable[..., Any]]
+
+
+def at(path: str, place: object) -> str:
+    return f"{path}.{place}" if path else str(place)
+
+
+def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Mapping[str, Any]) -> str:
+    """Says why a function does not take these arguments; "": it does, or what it takes is not known."""
+    try:
+        takes = inspect.signature(function, follow_wrapped=False)  # a decorator may give some itself
+    except (TypeError, ValueError):
+        return ""
+    try:
+        takes.bind(*args, **named)
+    except TypeError as error:
+        return f"wrong arguments for {socket}{takes}: {error}"
+    return ""
+
+
+def check(part: Any, functions: Functions, comes_in: bool, path: str = "") -> None:
+    """Raises Refused with the path of the first part that is wrong."""
+    part = {"run": part} if isinstance(part, str) else part
+    if "segment" in part:
+        each = {"run": part["segment"], **_of_step(part), "spread": True}
+    elif isinstance(part.get("map"), str):
+        each = {"run": part["map"], **_of_step(part)}
+    else:
+        each = part.get("map")
+    own = {name: value for name, value in part.items() if name not in _OF_STEPS} if each is not None and each is not part.get("map") else part
+    reason = _wrong(own, path) or ("run" in part and _wrong_step(part, functions, comes_in))
+    if "map" in part and "over" not in part and not comes_in:
+        reason = reason or "a map is over a list, and nothing comes in"
+    if reason:
+        raise Refused(f"run workflow: part {path}: {reason}" if path else f"run workflow: {reason}")
+    if each is not None:
+        check(each, functions, True, at(path, "*"))
+    for i, member in enumerate(part.get("pipeline", ())):
+        check(member, functions, comes_in or i > 0, at(path, i))
+    for i, member in enumerate(part.get("parallel", part.get("funnel", ()))):
+        check(member, functions, comes_in, at(path, i))
+    for name in ("target", "or_else", "on_error"):
+        if name in part:
+            check(part[name], functions, True, at(path, name))
+
+
+def _of_step(part: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: part[name] for name in _OF_STEPS if name in part}
+
+
+def _wrong(part: Mapping[str, Any], path: str) -> str:
+    if "on_error" in part and path:
+        return "only the root has on_error; or_else goes with any part"
+    if "spread" in part and "run" not in part:
+        return "spread goes with a step"
+    if part.get("errors", "stop") not in ("stop", "finish", "collect"):
+        return f"errors is {_shown(part['errors'])}, and must be stop, finish or collect"
+    if not _within(part.get("concurrency", 0), 0, _MOST_AT_ONCE):
+        return f"concurrency is {_shown(part['concurrency'])}, and must lie between 1 and {_MOST_AT_ONCE}"
+    if "segment" in part and not _within(part.get("size", 0), 1, 1 << 62):
+        return f"size is {_shown(part.get('size', 0))}: a segment has at least one tuple"
+    if "event" in part and not (isinstance(part["event"], str) and part["event"]):
+        return "an event has a name"
+    if part.get("gives", "input") not in ("input", "answer", "both"):
+        return f"gives is {_shown(part['gives'])}, and must be input, answer or both"
+    if not _within(part.get("retries", 0), 0, _MOST_RETRIES):
+        return f"retries is {_shown(part['retries'])}, and {_MOST_RETRIES} are the most"
+    for kind in part.get("no_retry", ()):
+        if not kind or any(c in kind for c in " \t\r\n,"):
+            return f"no_retry: {_shown(kind)} is not a type of error"
+    return next(filter(None, (_wrong_time(name, part[name]) for name in _TIMES if name in part)), "")
+
+
+def _wrong_time(name: str, value: Any) -> str:
+    most, words = _TIMES[name]
+    try:
+        return "" if 0 <= _time.seconds(value) <= most else f"{name} is {_shown(value)}, and must lie between 0 and {words}"
+    except (TypeError, ValueError):
+        return f"{name}: it is {_shown(value)}, and must be a time such as 500ms, 90s, 1h30m or 7d, or a number of seconds"
+
+
+def _wrong_step(part: Mapping[str, Any], functions: Functions, comes_in: bool) -> str:
+    socket, takes_input = part["run"], part.get("input", True) and not part.get("only")
+    if not socket:
+        return "it names no socket"
+    if socket not in functions:
+        return f"there is no socket {socket}; there are: {', '.join(sorted(functions))}"
+    if part.get("spread") and not takes_input:
+        return "what does not come in cannot be spread"
+    if part.get("spread") and comes_in:  # over how many arguments is not known yet
+        return ""
+    return misfit(functions[socket], socket, [None] * (comes_in and takes_input) + list(part.get("args", ())), part.get("named", {}))
+
+
+def _within(value: Any, least: int, most: int) -> bool:
+    return isinstance(value, int) and least <= value <= most
+
+
+def _shown(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False)
