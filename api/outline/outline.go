@@ -171,7 +171,10 @@ func (d *drawing) alike(parts []placed) int {
 func (d *drawing) describe(p placed) string {
 	part := &messages.PartInfo{Path: p.path, Kind: string(p.Kind), Socket: p.Socket}
 	d.info.Parts = append(d.info.Parts, part)
-	what := strings.TrimSpace(string(p.Kind) + " " + p.Name)
+	what := string(p.Kind)
+	if p.path != "" { // the root's name stands in the title
+		what = strings.TrimSpace(what + " " + p.Name)
+	}
 	switch p.Kind {
 	case tree.KindStep:
 		what = p.Socket

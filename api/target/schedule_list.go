@@ -22,7 +22,7 @@ func (f function) lacksList(args *messages.Arguments, data bool) string {
 	if f.saved == "" || len(args.Named) > 0 || strings.HasPrefix(brings, "[") {
 		return ""
 	}
-	if root, err := tree.Read([]byte(f.saved)); err != nil || !needsList(root) {
+	if root, err := tree.Read([]byte(f.saved)); err != nil || !root.NeedsList() {
 		return ""
 	}
 	return fmt.Sprintf("its workflow begins with a map, and a tick would bring it %.60s, which is no list", brings)
@@ -38,12 +38,4 @@ func savedTree(processor *messages.Object, function string) string {
 		}
 	}
 	return ""
-}
-
-// needsList says whether a part fails at once unless a list comes in.
-func needsList(p *tree.Part) bool {
-	for p.OrElse == nil && p.Kind == tree.KindPipeline && len(p.Parts) > 0 {
-		p = p.Parts[0]
-	}
-	return p.OrElse == nil && p.Kind == tree.KindMap && len(p.Over) == 0
 }

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"bytes"
 	"context"
 	"time"
 
@@ -18,7 +19,7 @@ const maxRead = 101_000
 // clocksApart is by how much the clocks of two partitions may differ before an outline of a round misses steps.
 const clocksApart = 10 * time.Second
 
-// Check refuses a workflow as Submit would, and stores nothing.
+// Check refuses a workflow as Submit would, or if it would fail at once, and stores nothing.
 func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
@@ -26,12 +27,16 @@ func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, opWorkflow, start.GetName())
 	}
-	if _, err := takeApart(w.cluster.Level(), start); err != nil {
-		return nil, err
-	}
 	root, err := tree.Read([]byte(request.Msg.Workflow))
 	if err != nil {
 		return nil, wrongTree(start.Name, err)
+	}
+	if given := start.Call.Arguments.Positional[1:]; len(given) > 0 && root.NeedsList() && !bytes.HasPrefix(bytes.TrimSpace(given[0]), []byte("[")) {
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "it would fail at once: it begins with a map, and %.60s is no list", given[0]).
+			WithHint(`a list is written in JSON: ["a.csv", "b.csv"]`)
+	}
+	if _, err := takeApart(w.cluster.Level(), start); err != nil {
+		return nil, err
 	}
 	return connect.NewResponse(outline.Plan(start.Name, root)), nil
 }

@@ -22,6 +22,12 @@ func TestACheckStoresNothing(t *testing.T) {
 	if err != nil || info.Msg.Parts[0].Socket != "sample.do_something" || len(s.Proposed) != before {
 		t.Errorf("it gives %v, %v, after %d commands", info, err, len(s.Proposed)-before)
 	}
+	for data, fits := range map[string]bool{`"a.csv"`: false, " [" + large + "]": true} {
+		_, err = workflows.Check(t.Context(), connect.NewRequest(&messages.RunRequest{Workflow: `{"map": "sample.do_something"}`, Data: &data}))
+		if (err == nil) != fits {
+			t.Errorf("a map over %.10s: %v", data, err)
+		}
+	}
 	_, err = workflows.Check(t.Context(), connect.NewRequest(&messages.RunRequest{Workflow: `{"pipeline": ["nowhere"]}`}))
 	if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(apitest.Restored(err).Error(), "part 0: ") {
 		t.Errorf("of an unknown socket it says %v", err)

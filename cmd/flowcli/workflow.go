@@ -31,7 +31,7 @@ A tree is a YAML or JSON file of parts. Each part gets what the one before gave:
   parallel: [PART…]         all at once; gives the list of their results
   map: PART                 for each element of a list; over
   funnel: [PART…]           a parallel that gives its list to a target
-  segment: SOCKET           calls with tuples, size of them one after the other
+  segment: SOCKET           one call for each of its tuples: […], in groups of size
   sleep: TIME               hands on what comes in after a time: 90s, 3d
   event: NAME               when somebody answers; gives: input, answer or both
 

@@ -148,6 +148,9 @@ func (f *form) kind() (string, error) {
 	if kinds[0] == "map" && f.each != nil && f.each.Kind == KindStep && f.each.bare() {
 		allowed = append(allowed, ofStep...)
 	}
+	if kinds[0] == "segment" && f.tuples == nil {
+		return "", &Error{f.path, "a segment needs its tuples: [[1, 2], [3, 4]]; for a list that comes in, write {map: SOCKET, spread: true}"}
+	}
 	for _, name := range sorted(f.seen) {
 		if !slices.Contains(allowed, name) {
 			return "", &Error{f.path, fmt.Sprintf("%s does not go with %s", name, kinds[0])}
@@ -192,6 +195,9 @@ func (f *form) mapping(p *Part) (err error) {
 	f.each.Label = anyMember
 	p.Parts = []*Part{f.each}
 	if f.seen["over"] {
+		if f.over == nil {
+			return &Error{f.path, "over has no list; without over, a map is over the list that comes in"}
+		}
 		p.Over, err = join(f.over)
 	}
 	return err
@@ -221,7 +227,7 @@ func (f *form) other(name string) *Part {
 
 // elsewhere are words that people bring from other tools, and what stands for each here.
 var elsewhere = map[string]string{
-	"steps": "pipeline", "tasks": "pipeline", "chain": "pipeline", "group": "parallel", "foreach": "map",
+	"task": "run", "call": "run", "steps": "pipeline", "tasks": "pipeline", "chain": "pipeline", "group": "parallel", "foreach": "map",
 	"kwargs": "named", "retry": "retries", "wait": "sleep", "delay": "sleep",
 }
 

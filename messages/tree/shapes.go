@@ -50,3 +50,11 @@ func raw(elements []json.RawMessage) [][]byte {
 	}
 	return texts
 }
+
+// NeedsList says whether a part fails at once unless a list comes in.
+func (p *Part) NeedsList() bool {
+	for p.OrElse == nil && p.Kind == KindPipeline && len(p.Parts) > 0 {
+		p = p.Parts[0]
+	}
+	return p.OrElse == nil && p.Kind == KindMap && len(p.Over) == 0
+}
