@@ -10,6 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/yamlslip"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -34,7 +35,10 @@ func ParseFlow(text []byte) (*twin.Flow, error) {
 	var f twin.Flow
 	var all yaml.Node
 	err := yaml.Unmarshal(text, &all)
-	own, composed := text, err == nil && isCompose(&all)
+	if err != nil {
+		return nil, fmt.Errorf("it is no YAML: %s", yamlslip.Reason(text, err))
+	}
+	own, composed := text, isCompose(&all)
 	if composed {
 		own, err = ownPart(&all)
 	}

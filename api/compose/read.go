@@ -12,6 +12,7 @@ import (
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
+	"github.com/elasticcode/flow/messages/yamlslip"
 )
 
 // MaxBytes bounds a document. What it makes must fit one entry of the log, which is less.
@@ -51,7 +52,7 @@ func parse(text string) (*yaml.Node, error) {
 	if err := d.Decode(&document); errors.Is(err, io.EOF) {
 		return nil, nil
 	} else if err != nil {
-		return nil, messages.Errorf(messages.Invalid, reading, "", "it is no YAML: %s", strings.TrimPrefix(err.Error(), "yaml: "))
+		return nil, messages.Errorf(messages.Invalid, reading, "", "it is no YAML: %s", yamlslip.Reason([]byte(text), err))
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return nil, messages.Errorf(messages.Invalid, reading, "", "there is more than one document in it").WithHint("apply them one by one")

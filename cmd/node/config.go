@@ -12,6 +12,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/elasticcode/flow/messages/nearest"
+	"github.com/elasticcode/flow/messages/yamlslip"
 )
 
 // settings are a node's flags with where each value comes from: the command line, else the
@@ -51,7 +52,7 @@ func (s settings) read(file string) error {
 	}
 	var document yaml.Node
 	if err := yaml.Unmarshal(text, &document); err != nil {
-		return fmt.Errorf("--config %s: %w", file, err)
+		return fmt.Errorf("--config %s: it is no YAML: %s", file, yamlslip.Reason(text, err))
 	}
 	if len(document.Content) == 0 {
 		return nil // empty, or comments alone

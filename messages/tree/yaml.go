@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/elasticcode/flow/messages/yamlslip"
 )
 
 // ReadYAML reads a tree from YAML, of which JSON is a part.
@@ -25,7 +27,7 @@ func ReadYAML(text []byte) (*Part, error) {
 		if errors.Is(err, io.EOF) {
 			return nil, &Error{Reason: "the document is empty"}
 		}
-		return nil, &Error{Reason: "the document is neither JSON nor YAML: " + strings.TrimPrefix(err.Error(), "yaml: ")}
+		return nil, &Error{Reason: "the document is neither JSON nor YAML: " + yamlslip.Reason(text, err)}
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return nil, &Error{Reason: "the file holds more than one document"}
