@@ -521,6 +521,9 @@ func appendStep(b []byte, m *Step) []byte {
 	if len(m.Trail) > 0 {
 		b = wire.Element(b, 10, m.Trail)
 	}
+	if len(m.Answered) > 0 {
+		b = wire.Element(b, 11, m.Answered)
+	}
 	return append(b, m.unknownFields...)
 }
 

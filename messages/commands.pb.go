@@ -1156,6 +1156,7 @@ type Step struct {
 	Pinned        uint64                 `protobuf:"varint,8,opt,name=pinned,proto3" json:"pinned,omitempty"`     // index of the model's log as of which its workflow was sent: it runs the code that served then; 0: today's
 	Loop          *Loop                  `protobuf:"bytes,9,opt,name=loop,proto3" json:"loop,omitempty"`          // of a workflow that a function answered with, and of the step in its last place
 	Trail         []byte                 `protobuf:"bytes,10,opt,name=trail,proto3" json:"trail,omitempty"`       // 8 bytes for each of the latest calls whose answers led straight here: hash of socket and arguments
+	Answered      []byte                 `protobuf:"bytes,11,opt,name=answered,proto3" json:"answered,omitempty"` // of a step of a rerun: the call that answered with a workflow in its place before
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1256,6 +1257,13 @@ func (x *Step) GetLoop() *Loop {
 func (x *Step) GetTrail() []byte {
 	if x != nil {
 		return x.Trail
+	}
+	return nil
+}
+
+func (x *Step) GetAnswered() []byte {
+	if x != nil {
+		return x.Answered
 	}
 	return nil
 }
@@ -8481,7 +8489,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bworkflow\x18= \x01(\fR\bworkflow\x12(\n" +
 	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12$\n" +
 	"\x05rerun\x18? \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x14\n" +
-	"\x05trace\x18F \x01(\fR\x05trace\"\x8e\x02\n" +
+	"\x05trace\x18F \x01(\fR\x05trace\"\xaa\x02\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -8493,7 +8501,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06pinned\x18\b \x01(\x04R\x06pinned\x12!\n" +
 	"\x04loop\x18\t \x01(\v2\r.flow.v1.LoopR\x04loop\x12\x14\n" +
 	"\x05trail\x18\n" +
-	" \x01(\fR\x05trail\"b\n" +
+	" \x01(\fR\x05trail\x12\x1a\n" +
+	"\banswered\x18\v \x01(\fR\banswered\"b\n" +
 	"\x04Loop\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x18\n" +

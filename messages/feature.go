@@ -46,6 +46,8 @@ package messages
 //	   long lists: workflows join and split large lists in pieces, and so up to the size of any value
 //	   forced: a processor may keep all CPUs of a node
 //	8  events: the failure of an event that nobody answered in time names it
+//	   inner reruns: a workflow that a step of a rerun answers with takes over what had finished of the same answer
+//	   unbegun: a rerun from a part behind the failure runs the steps in between
 const FeatureLevel = 8
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -173,3 +175,10 @@ const LevelLongLists = 7
 
 // LevelUnanswered is the level from which on the failure of an event that nobody answered in time names it.
 const LevelUnanswered = 8
+
+// LevelInnerReruns is the level from which on a workflow that a step of a rerun answers with takes over what had
+// finished of the same answer.
+const LevelInnerReruns = 8
+
+// LevelUnbegun is the level from which on a rerun from a part behind the failure runs the steps in between.
+const LevelUnbegun = 8

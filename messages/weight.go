@@ -29,8 +29,8 @@ func (c *Call) Weight() int {
 	if policy := c.GetStep().GetPolicy(); policy != nil { // few have one
 		n += field + proto.Size(policy)
 	}
-	if s := c.Step; s.GetLoop() != nil || len(s.GetTrail()) > 0 {
-		n += 2*field + proto.Size(s.Loop) + len(s.Trail)
+	if s := c.Step; s.GetLoop() != nil || len(s.GetTrail())+len(s.GetAnswered()) > 0 {
+		n += 3*field + proto.Size(s.Loop) + len(s.Trail) + len(s.Answered)
 	}
 	if f := c.Error; f != nil {
 		n += len(f.Args) + len(f.Node) + len(f.Commit)

@@ -78,6 +78,11 @@ func (r *Record) Answered() bool {
 // Passed says whether the call is of a past round of a loop: it has finished, but its result means nothing.
 func (r *Record) Passed() bool { return r.Step.GetLoop().GetPassed() }
 
+// AnswerID is the id of the workflow that its last attempt answers with.
+func (r *Record) AnswerID() messages.CallID {
+	return messages.StepID(r.ID(), 0, r.Attempt, r.ID().Partition())
+}
+
 // Place says where a call is kept.
 type Place struct {
 	Seq   uint64

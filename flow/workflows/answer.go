@@ -36,6 +36,7 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
 	default:
 		child := acceptAnswer(ctx, rec, m, nil, &messages.Step{Loop: loopOf(ctx, rec), Trail: trail})
+		takeOverRound(ctx, rec, child, m.GetCall().GetArguments())
 		start(ctx, child, inputOf(m.GetCall()))
 	}
 }

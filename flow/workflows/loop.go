@@ -85,10 +85,12 @@ func nextRound(ctx *apply.Context, place uint64, ended *messages.EndedStep, budg
 		legacy = new(workflow.Legacy)
 	}
 	loop := &messages.Loop{Call: before.Call, Round: before.Round + 1, Sockets: before.Sockets}
-	// An id that is made from the one before has 46 bits of its own: too few for 100,000 rounds and their steps.
-	head.Workflow = messages.DeriveCallID(head.ID().String(), "round", uint64(loop.Round), ctx.Group).Bytes()
+	head.Workflow = roundID(ctx, head, loop.Round).Bytes()
 	ctx.Recent.Calls.Put(ctx.Tx, head)
 	next := acceptAnswer(ctx, head, m, ended.Call, &messages.Step{Loop: loop, Trail: ended.Step.Trail})
+	if workflow.Load(ctx.Tx, place).Rerun != nil {
+		takeOverRound(ctx, head, next, m.GetCall().GetArguments())
+	}
 	if legacy.Paused() {
 		next.Note(ctx.Now, call.Paused, "as the round before")
 		ctx.Recent.Calls.Put(ctx.Tx, next)
@@ -96,6 +98,15 @@ func nextRound(ctx *apply.Context, place uint64, ended *messages.EndedStep, budg
 	e := open(ctx, next.Seq, budget)
 	e.Source = ended.Call
 	carryOut(ctx, next.Seq, e.Succeed(legacy, inputOf(m.GetCall())))
+}
+
+// roundID is the id of a round of the loop that a call waits for.
+func roundID(ctx *apply.Context, head *call.Record, round uint32) messages.CallID {
+	if round <= 1 {
+		return head.AnswerID()
+	}
+	// An id that is made from the one before has 46 bits of its own: too few for 100,000 rounds and their steps.
+	return messages.DeriveCallID(head.ID().String(), "round", uint64(round), ctx.Group)
 }
 
 // Current leads from a past round of a loop to the latest, since whoever steers a loop cannot know

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/flow/apply"
 	"github.com/elasticcode/flow/flow/call"
 	"github.com/elasticcode/flow/flow/calls"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/flow/sinks"
 	"github.com/elasticcode/flow/flow/socket"
 	"github.com/elasticcode/flow/flow/stateindex"
@@ -86,6 +87,7 @@ func lost(ctx *apply.Context, m *messages.StartWorkflow, old *call.Record) *mess
 	if err != nil || old.Error == nil && len(m.Rerun.From) == 0 {
 		return nil // it was cancelled, or another tree failed
 	}
+	failed := at[0].Part
 	if len(m.Rerun.From) > 0 {
 		at = m.Rerun.From
 	}
@@ -97,7 +99,13 @@ func lost(ctx *apply.Context, m *messages.StartWorkflow, old *call.Record) *mess
 		if messages.GroupID(m.Parts[n].Partition) != ctx.Group {
 			continue
 		}
-		if _, ok := call.Find(ctx.Tx, messages.StepID(old.ID(), n, 0, ctx.Group)); !ok {
+		id := messages.StepID(old.ID(), n, 0, ctx.Group)
+		if _, ok := call.Find(ctx.Tx, id); !ok {
+			if ctx.Partition.Level >= messages.LevelUnbegun && old.State != messages.CallState_FINISHED && n >= failed {
+				if _, dropped := retention.Remembered(ctx, id, 1); !dropped {
+					continue // the old one did not get so far, and this one runs it
+				}
+			}
 			path := tree.PathOf(m.Parts, n)
 			return messages.Errorf(messages.Gone, op, "workflow "+old.ID().String(), "the result of %s is not kept any more, and what follows needs it", tree.Place(path)).
 				WithHint("run it again from there on: --from %s", path)

@@ -157,12 +157,14 @@ func deliver(ctx *apply.Context, m *messages.BeginStep) {
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
 	if place, ok := call.Find(ctx.Tx, taken); ok {
-		if old := call.At(ctx.Tx, place); old.State == messages.CallState_FINISHED && !old.Passed() {
+		old := call.At(ctx.Tx, place)
+		if old.State == messages.CallState_FINISHED && !old.Passed() {
 			rec.State = messages.CallState_QUEUED
 			ctx.Enter(k, rec.State, rec.Size)
 			take(ctx, k, rec, old)
 			return
 		}
+		rec.Step = remembering(ctx, rec.Step, old)
 	}
 	calls.Wait(ctx, k, rec)
 }

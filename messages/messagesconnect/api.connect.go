@@ -1979,7 +1979,7 @@ func (UnimplementedAccessHandler) CheckClosing(context.Context, *connect.Request
 // WorkflowsClient is a client for the flow.v1.Workflows service.
 type WorkflowsClient interface {
 	// Rerun runs a workflow that has ended again, as a new one: from where it
-	// failed, or from a part on. What had finished before that is taken over.
+	// failed, which it does once, or from a part on. What had finished before that is taken over.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pause holds a workflow back: no step begins any more, and what is under way
 	// runs on. Its time-outs stand still.
@@ -2103,7 +2103,7 @@ func (c *workflowsClient) Members(ctx context.Context, req *connect.Request[mess
 // WorkflowsHandler is an implementation of the flow.v1.Workflows service.
 type WorkflowsHandler interface {
 	// Rerun runs a workflow that has ended again, as a new one: from where it
-	// failed, or from a part on. What had finished before that is taken over.
+	// failed, which it does once, or from a part on. What had finished before that is taken over.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pause holds a workflow back: no step begins any more, and what is under way
 	// runs on. Its time-outs stand still.
