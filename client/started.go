@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
 )
 
@@ -91,15 +92,9 @@ func (s *Started) Wait(ctx context.Context, v any) error {
 	return Value(call, v)
 }
 
-// State says how it stands, and in Awaits for which events it waits.
+// State says how it stands, and in Awaits for which events it waits, also by way of its steps' workflows.
 func (s *Started) State(ctx context.Context) (*messages.CallInfo, error) {
-	call, err := s.client.GetCall(ctx, s.ID, false)
-	if err == nil && call.Workflow != "" {
-		if workflow, err := s.client.GetCall(ctx, call.Workflow, false); err == nil { // it may have been dropped
-			call.Awaits = workflow.Awaits
-		}
-	}
-	return call, err
+	return Ask(ctx, s.client, messagesconnect.TasksClient.GetCall, &messages.GetCallRequest{Id: s.ID, Inner: true})
 }
 
 // workflow is the id of the workflow that is meant: the call of a saved one, or of a function that answered

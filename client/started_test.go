@@ -17,7 +17,11 @@ const savedCall, itsWorkflow = "call", "workflow"
 
 func (s *node) GetCall(_ context.Context, r *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error) {
 	if r.Msg.Id == savedCall {
-		return connect.NewResponse(&messages.CallInfo{Id: savedCall, Workflow: itsWorkflow}), nil
+		call := &messages.CallInfo{Id: savedCall, Workflow: itsWorkflow}
+		if r.Msg.Inner {
+			call.Awaits = []*messages.Awaited{{Event: "approved"}}
+		}
+		return connect.NewResponse(call), nil
 	}
 	return connect.NewResponse(&messages.CallInfo{Id: r.Msg.Id, IsWorkflow: true, Awaits: []*messages.Awaited{{Event: "approved"}}}), nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/api/admission"
 	"github.com/elasticcode/flow/api/backend"
@@ -105,6 +106,9 @@ func (s *Service) GetCall(ctx context.Context, request *connect.Request[messages
 	if request.Msg.Progress {
 		s.addProgress(bounded, id, info)
 	}
+	if err == nil && request.Msg.Inner {
+		err = s.withInner(bounded, info)
+	}
 	return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
 }
 
@@ -127,6 +131,11 @@ func (s *Service) withTrace(info *messages.CallInfo) *messages.CallInfo {
 		info.TraceId = strings.ReplaceAll(info.Tracking, "-", "")
 	}
 	return info
+}
+
+// Allow says why the caller may not make a request that is made in their name; nil: they may.
+func (s *Service) Allow(ctx context.Context, procedure string, m proto.Message) error {
+	return s.guard.Allow(ctx, procedure, m)
 }
 
 func (s *Service) CancelCall(ctx context.Context, request *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error) {

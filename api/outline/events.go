@@ -1,10 +1,12 @@
 package outline
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
 )
 
 // wasRefused follows the name of an event in a history, if its answer was no.
@@ -29,11 +31,7 @@ func (d *drawing) takeAnswer(p placed) (how string, ok bool) {
 func (d *drawing) answered(event, path string) (state, text string) {
 	for _, e := range d.call.GetAwaits() {
 		if e.Path == path {
-			command := "flowcli workflow answer " + d.call.Id + " " + event
-			if slices.ContainsFunc(d.call.Awaits, func(other *messages.Awaited) bool { return other.Event == event && other.Path != path }) {
-				command += " --path " + path
-			}
-			return "waiting", "waits for an answer: " + command
+			return "waiting", d.asks(e)
 		}
 	}
 	if how, ok := d.answers[path]; ok {
@@ -42,10 +40,35 @@ func (d *drawing) answered(event, path string) (state, text string) {
 		}
 		return "answered", strings.TrimSpace("answered " + how)
 	}
-	if d.call.Finished != 0 { // it is not kept whether it was waited for
+	if at, surveyed := d.reach[path]; d.call.Finished != 0 && !(surveyed && at == ahead && d.call.State == "failed") { // it is not kept whether it was waited for
 		return notAnswered, notAnswered
 	}
 	return notBegun, notBegun
+}
+
+// asks says how to answer an event that is waited for.
+func (d *drawing) asks(e *messages.Awaited) string {
+	text := "waits for an answer: flowcli workflow answer " + d.call.Id + " " + e.Event
+	if slices.ContainsFunc(d.call.Awaits, func(other *messages.Awaited) bool { return other.Event == e.Event && other.Path != e.Path }) {
+		text += " --path " + e.Path
+	}
+	return text
+}
+
+// asked draws the first events that are waited for in the members of a map, or in the workflow of a step.
+func (d *drawing) asked(path, indent string) {
+	n := 0
+	for _, e := range d.call.GetAwaits() {
+		own := strings.HasPrefix(e.Path+".", tree.Path(path, orElse)+".") // which is drawn as a part
+		if !own && (path == "" || strings.HasPrefix(e.Path+".", path+".")) {
+			if n++; n <= mostShown {
+				d.line(fmt.Sprintf("%s%-5s %s", indent, e.Path, d.asks(e)))
+			}
+		}
+	}
+	if n > mostShown {
+		d.line(fmt.Sprintf("%s… and %d more wait", indent, n-mostShown))
+	}
 }
 
 // refusal words what a history keeps as "REASON by WHO". A long one was cut there, and has lost who it was.

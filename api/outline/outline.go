@@ -41,6 +41,10 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 	} else {
 		return nil, &tree.Error{Path: path, Reason: "there is no such part, or it is a member that has not begun"}
 	}
+	for _, again := range r.Reruns {
+		d.line(fmt.Sprintf("run again as workflow %s: %s", again.Id, again.State))
+		d.info.Reruns = append(d.info.Reruns, &messages.PartInfo{Call: again.Id, State: again.State})
+	}
 	if r.CutAt > 0 {
 		d.line(fmt.Sprintf("only the first %d calls of its run are counted", r.CutAt))
 	}
@@ -145,6 +149,9 @@ func (d *drawing) parts(parts []placed, indent string) {
 		if p.Kind == tree.KindMap {
 			d.notable(p.path, indent+stem)
 		}
+		if p.Kind == tree.KindMap || p.Kind == tree.KindStep {
+			d.asked(p.path, indent+stem)
+		}
 		d.parts(d.below(p), indent+stem)
 		parts = parts[n:]
 	}
@@ -156,7 +163,7 @@ func (d *drawing) alike(parts []placed) int {
 	n := slices.IndexFunc(parts, func(p placed) bool {
 		s := d.byPath[p.path]
 		return p.Kind != tree.KindStep || p.Socket != first.Socket || p.Name != first.Name || d.word(p.path) != d.word(first.path) || p.path == onError ||
-			s != nil && (s.failed || s.progress) || len(d.below(p)) > 0
+			s != nil && (s.failed || s.progress || s.workflow && !s.finished()) || len(d.below(p)) > 0
 	})
 	if n < 0 {
 		n = len(parts)

@@ -28,16 +28,18 @@ const (
 
 // Run is a workflow with the calls that it has made.
 type Run struct {
-	ToCome  map[string]uint32 // members that open lists have yet to begin, by path; a sleep that is under way has 0
-	Live    bool              // ToCome is known, and the workflow has not ended
-	Again   bool              // it is a rerun
-	Skipped map[string]bool   // paths of the parts that the rerun leaves out
-	CutAt   int               // only so many calls were read; 0: all were
-	Counted int               // calls that were added, without those of past rounds of loops
+	ToCome  map[string]uint32    // members that open lists have yet to begin, by path; a sleep that is under way has 0
+	Live    bool                 // ToCome is known, and the workflow has not ended
+	Again   bool                 // it is a rerun
+	Skipped map[string]bool      // paths of the parts that the rerun leaves out
+	Reruns  []*messages.CallInfo // workflows that run it again
+	CutAt   int                  // only so many calls were read; 0: all were
+	Counted int                  // calls that were added, without those of past rounds of loops
 
 	call    *messages.CallInfo
 	all     []*step
 	callers map[string]bool    // ids that steps name as their flowparent; true: their paths are those of this tree
+	within  map[string]string  // by the id of such a caller: the path of the step whose answer its tree is
 	byPath  map[string]*step   // a member of a map that is a workflow gives way to its step of the same path
 	members map[string][]*step // by the path of their list
 	onError *step              // the workflow that began when this one had failed
@@ -48,6 +50,7 @@ type Run struct {
 // step is the little that is kept of a call, since there may be 100,000.
 type step struct {
 	id, path, socket, state string
+	whole                   string // its path behind those of the steps that answered with its tree
 	detail                  string // what follows the state in its line
 	failed, taken, workflow bool
 	progress                bool // detail says how far it is
@@ -55,7 +58,7 @@ type step struct {
 
 // NewRun begins with the workflow's own call.
 func NewRun(call *messages.CallInfo) *Run {
-	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, byPath: map[string]*step{}, members: map[string][]*step{},
+	return &Run{call: call, callers: map[string]bool{call.GetId(): true}, within: map[string]string{}, byPath: map[string]*step{}, members: map[string][]*step{},
 		waiting: map[string]*step{}, past: map[string]bool{}}
 }
 
@@ -78,7 +81,14 @@ func (r *Run) Add(calls ...*messages.CallInfo) {
 		}
 		s := stepOf(call)
 		r.all = append(r.all, s)
+		around := r.within[call.Flowparent]
+		if s.whole = strings.Trim(around+"."+s.path, "."); call.IsWorkflow && call.Round > 0 { // an answer has the path of its step
+			s.whole = around
+		}
 		if s.workflow {
+			if r.within[call.Id] = around; !call.IsWorkflow {
+				r.within[call.Id] = s.whole
+			}
 			// The workflow that a function answers with is another tree, with paths of its own.
 			r.callers[call.Id] = own && call.IsWorkflow
 		}
@@ -117,7 +127,11 @@ func stepOf(call *messages.CallInfo) *step {
 	switch {
 	case s.failed:
 		message, _, _ := strings.Cut(call.Error.Message, "\n")
-		s.detail = fmt.Sprintf(": %s: %.*s  (flowcli task show %s)", call.Error.Type, mostMessage, message, call.Id)
+		look := "task show " + call.Id
+		if call.Workflow != "" {
+			look = "workflow show " + call.Workflow
+		}
+		s.detail = fmt.Sprintf(": %s: %.*s  (flowcli %s)", call.Error.Type, mostMessage, message, look)
 	case call.Round > 0 && call.Joined != "":
 		s.detail = fmt.Sprintf(", on to round %d  (flowcli workflow show %s)", call.Round+1, call.Joined)
 	case call.Workflow != "":
@@ -167,12 +181,12 @@ func (r *Run) AskProgress(ask func(id string) *messages.Progress) {
 	}
 }
 
-// Steps lists the calls at a path and below it, the oldest first. The root also has those of workflows
-// that its functions answered with.
+// Steps lists the calls at a path and below it, the oldest first, with those of workflows that
+// functions answered with there.
 func (r *Run) Steps(path string) (steps []*messages.PartInfo) {
 	for _, s := range r.all {
-		if path == "" || path == tree.Root || r.byPath[s.path] == s && strings.HasPrefix(s.path+".", path+".") {
-			steps = append(steps, &messages.PartInfo{Path: s.path, Socket: s.socket, State: s.state, Call: s.id})
+		if path == "" || path == tree.Root || strings.HasPrefix(s.whole+".", path+".") && (s.whole != s.path || r.byPath[s.path] == s || !s.workflow) {
+			steps = append(steps, &messages.PartInfo{Path: s.whole, Socket: s.socket, State: s.state, Call: s.id})
 		}
 	}
 	return steps

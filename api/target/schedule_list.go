@@ -28,6 +28,9 @@ func (f function) lacksList(args *messages.Arguments, data bool) string {
 	return fmt.Sprintf("its workflow begins with a map, and a tick would bring it %.60s, which is no list", brings)
 }
 
+// Saved is the document of a saved workflow; "": it is none.
+func (f function) Saved() string { return f.saved }
+
 // savedTree gives the document that a function of a processor answers with; "": it is no saved workflow.
 func savedTree(processor *messages.Object, function string) string {
 	if p := processor.GetProcessor(); p.GetBuiltinEcho() {

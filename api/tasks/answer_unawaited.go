@@ -14,6 +14,9 @@ import (
 // noAnswer is all that a partition says of an answer that nothing waits for. Its words are part of the log's results.
 const noAnswer = "it waits for no answer"
 
+// otherAnswer begins what it says if it waits for other events.
+const otherAnswer = "it does not wait for "
+
 // whyUnawaited adds to that refusal whether the answer is early or late. Any other error stays as it is.
 func (w *Workflows) whyUnawaited(ctx context.Context, m *messages.AnswerRequest, err error) error {
 	var refused *messages.Error

@@ -77,7 +77,28 @@ func TestARerunUsesUpTheDeadLetter(t *testing.T) {
 	if got := s.redrive(first)[0]; got.Error == nil {
 		t.Errorf("it is sent again: %v", got)
 	}
-	s.rerun(&messages.RerunRequest{Id: first}) // who names it may still have it
+}
+
+func TestTheRestOfAWorkflowIsDoneOnce(t *testing.T) {
+	s := newSteering(t)
+	first := s.submit(`{"event": "a", "on_error": {"sleep": 0}}`)
+	s.must(s.answer(first, "a", true))
+	second := s.rerun(&messages.RerunRequest{Id: first, Key: "k"})
+	if same := s.rerun(&messages.RerunRequest{Id: first, Key: "k"}); same != second {
+		t.Errorf("its key gives %s, and gave %s", same, second)
+	}
+	again := func() error {
+		_, err := s.steers.Rerun(s.t.Context(), connect.NewRequest(&messages.RerunRequest{Id: first}))
+		return err
+	}
+	s.refused(again(), "run again as workflow "+second+" (running)")
+	s.must(s.answer(second, "a", true))
+	s.refused(again(), "flowcli workflow rerun "+second)
+	info, err := s.steers.Get(t.Context(), connect.NewRequest(&messages.GetWorkflowRequest{Id: first}))
+	if err != nil || info.Msg.Lines[len(info.Msg.Lines)-1] != "run again as workflow "+second+": failed" {
+		t.Errorf("it is shown as %v, %v", info, err)
+	}
+	s.rerun(&messages.RerunRequest{Id: first, From: "root"}) // who names a part may have it
 }
 
 func TestSkippedPartsDoNotRunUnasked(t *testing.T) {

@@ -1,14 +1,15 @@
 package tasks
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/api/outline"
 	"github.com/elasticcode/flow/api/rpc"
+	"github.com/elasticcode/flow/flow/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )
@@ -31,14 +32,28 @@ func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages
 	if err != nil {
 		return nil, wrongTree(start.Name, err)
 	}
-	if given := start.Call.Arguments.Positional[1:]; len(given) > 0 && root.NeedsList() && !bytes.HasPrefix(bytes.TrimSpace(given[0]), []byte("[")) {
-		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "it would fail at once: it begins with a map, and %.60s is no list", given[0]).
-			WithHint(`a list is written in JSON: ["a.csv", "b.csv"]`)
+	if given := start.Call.Arguments.Positional[1:]; len(given) > 0 && root.NeedsList() {
+		if err := checkList(start.Name, given[0]); err != nil {
+			return nil, err
+		}
 	}
 	if _, err := takeApart(w.cluster.Level(), start); err != nil {
 		return nil, err
 	}
 	return connect.NewResponse(outline.Plan(start.Name, root)), nil
+}
+
+// checkList refuses what a map would fail on.
+func checkList(name string, given []byte) error {
+	var elements []json.RawMessage
+	if json.Unmarshal(given, &elements) != nil || elements == nil {
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "it would fail at once: it begins with a map, and %.60s is no list", given).
+			WithHint(`a list is written in JSON: ["a.csv", "b.csv"]`)
+	}
+	if len(elements) > workflow.MaxMembers {
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "it would fail at once: it begins with a map over %d elements, and %d are the most", len(elements), workflow.MaxMembers)
+	}
+	return nil
 }
 
 // Members waits for members of the list that a workflow ends with.
@@ -50,7 +65,7 @@ func (w *Workflows) Members(ctx context.Context, request *connect.Request[messag
 func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
 	const op = "show workflow"
 	m := request.Msg
-	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true}))
+	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true, Inner: true}))
 	if err != nil {
 		return nil, err
 	}
@@ -69,6 +84,9 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	w.readProgress(ctx, run, call)
 	if err := w.readRerun(ctx, run, call, root); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, m.Id)
+	}
+	if run.Reruns, err = w.rerunsOf(ctx, call); err != nil {
+		return nil, err
 	}
 	info, err := run.Outline(root, m.Path)
 	if err != nil {
@@ -134,7 +152,7 @@ func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messa
 // readRerun adds whether the workflow runs another one again, and which parts it leaves out.
 func (w *Workflows) readRerun(ctx context.Context, run *outline.Run, call *messages.CallInfo, root *tree.Part) error {
 	id, err := messages.ParseCallID(call.Id)
-	if err != nil || call.Parent == "" || call.Flowparent != "" {
+	if err != nil || call.Parent == "" {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)

@@ -2,8 +2,10 @@ package tasks
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -43,9 +45,16 @@ func (w *Workflows) steer(ctx context.Context, op string, request *connect.Reque
 
 // Answer answers an event that a workflow waits for.
 func (w *Workflows) Answer(ctx context.Context, request *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
+	response, err := w.answer(ctx, request.Msg, request.Header())
+	if err != nil {
+		return w.answerInner(ctx, request, err)
+	}
+	return response, nil
+}
+
+func (w *Workflows) answer(ctx context.Context, m *messages.AnswerRequest, header http.Header) (*connect.Response[messages.CallInfo], error) {
 	const op = "answer"
-	m := request.Msg
-	response, err := w.change(ctx, op, m.Id, m.Owner, request.Header(), func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
+	return w.change(ctx, op, m.Id, m.Owner, header, func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
 		subject := "workflow " + m.Id
 		answer := &messages.Answer{Workflow: id.Bytes(), Event: m.Event, Path: m.Path, Refuse: m.Refuse, Reason: m.Reason, By: who}
 		switch {
@@ -68,7 +77,6 @@ func (w *Workflows) Answer(ctx context.Context, request *connect.Request[message
 		answer.Value = value
 		return answer, w.cluster.Stow(ctx, id.Partition(), messages.MaxInline, true, []*[]byte{&answer.Value})
 	})
-	return response, w.whyUnawaited(ctx, m, err)
 }
 
 // change sends a command about a workflow to its partition, and tells how it stands then.
@@ -125,9 +133,18 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	}
 	home, c := id.Partition(), start.Call
 	c.Id, c.Owner, c.Priority, c.Tracking, c.Parent = messages.NewCallID(key, home, 0).Bytes(), owner, old.Priority, old.Tracking, id.Bytes()
+	if m.From == "" && m.Data == nil {
+		if err := w.refuseSecond(bounded, op, subject, old, messages.CallIDFrom(c.Id)); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
 	c.Content = target.Fingerprint(m.Id+m.From+strconv.FormatBool(m.SameCode), &messages.Arguments{Positional: append(c.Arguments.Positional, []byte(m.GetData()))})
 	enqueued, position, err := w.startAt(bounded, home, start, false)
-	if err != nil {
+	if refused := new(messages.Error); errors.As(err, &refused) && refused.Subject == subject {
+		told := *refused
+		told.Op = op
+		return nil, &told
+	} else if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
 	warning, err := w.Calls.DropLetterOf(bounded, old)
@@ -137,7 +154,7 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 			WithHint("send it again with the same key, or drop the letter: `flowcli ls dead` shows it")
 	}
 	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
-		Dropped: enqueued.GetDropped(), Position: position, Warning: warning}, nil)
+		Dropped: enqueued.GetDropped(), Position: position, Warning: strings.TrimSpace(warning + "\n" + w.savedSince(bounded, old))}, nil)
 }
 
 // again makes the command that runs a workflow again.

@@ -285,6 +285,7 @@ export interface GetCallRequest {
   arguments?: boolean;
   after?: Position;
   progress?: boolean;
+  inner?: boolean;
 }
 
 export interface ListCallsRequest {
@@ -1479,6 +1480,7 @@ export interface WorkflowInfo {
   lines?: string[];
   parts?: PartInfo[];
   steps?: PartInfo[];
+  reruns?: PartInfo[];
 }
 
 export interface PartInfo {

@@ -1,0 +1,79 @@
+package calls
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// InnerEvent is an event that a call waits for by way of a workflow that it, or one of its steps, has answered with.
+type InnerEvent struct {
+	*messages.Awaited        // its path begins with those of the steps that lead there
+	Workflow          string // id of the one that has it
+	OwnPath           string // in that one's tree
+}
+
+// InnerEvents gives those of a call, of the first page of waiting workflows in its run that the caller may see.
+func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo) (events []InnerEvent, err error) {
+	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
+		return nil, nil
+	}
+	waiting, err := s.ListCalls(ctx, connect.NewRequest(&messages.ListCallsRequest{Tracking: call.Tracking, Awaiting: true, Ascend: true, Rows: messages.MaxPageRows}))
+	if err != nil {
+		return nil, err
+	}
+	known := map[string]*messages.CallInfo{}
+	for _, w := range waiting.Msg.Calls {
+		way, within, err := s.wayTo(ctx, call.Id, w, known)
+		if err != nil {
+			return nil, err
+		}
+		if !within {
+			continue
+		}
+		for _, e := range w.Awaits {
+			seen := proto.CloneOf(e)
+			seen.Path = strings.Trim(way+"."+e.Path, ".")
+			events = append(events, InnerEvent{seen, w.Id, e.Path})
+		}
+	}
+	return events, nil
+}
+
+// wayTo gives the path by which a call waits for another one, if it does. known has the calls that were read for it.
+func (s *Service) wayTo(ctx context.Context, outer string, c *messages.CallInfo, known map[string]*messages.CallInfo) (path string, within bool, err error) {
+	// What a plug or a function has sent may have a flowparent too, but another parent.
+	for c.Flowparent != "" && c.Flowparent == c.Parent {
+		if c.Workflow != "" {
+			path = strings.Trim(c.Path+"."+path, ".")
+		}
+		if c.Flowparent == outer {
+			return path, true, nil
+		}
+		if known[c.Flowparent] == nil {
+			id, _ := messages.ParseCallID(c.Flowparent)
+			known[c.Flowparent], err = s.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
+			if errors.Is(err, messages.NotFound) || errors.Is(err, messages.Gone) { // it has ended meanwhile
+				return "", false, nil
+			} else if err != nil {
+				return "", false, err
+			}
+		}
+		c = known[c.Flowparent]
+	}
+	return "", false, nil
+}
+
+// withInner adds to the events that a call waits for those that are further in.
+func (s *Service) withInner(ctx context.Context, call *messages.CallInfo) error {
+	inner, err := s.InnerEvents(ctx, call)
+	for _, e := range inner {
+		call.Awaits = append(call.Awaits, e.Awaited)
+	}
+	return err
+}
