@@ -184,6 +184,9 @@ func goingOn(call *messages.CallInfo, failed error) error {
 	if call.IsWorkflow && call.Error.GetType() == "not_a_list" && (call.Error.GetPath() == "" || call.Error.GetPath() == "0") {
 		return hinted{failed, `a list comes in with --data '["a", "b"]', the lines of a file with --lines FILE`} // a rerun would get the same
 	}
+	if call.Error.GetType() == "too_large" && call.Error.GetCall() == "" { // a rerun would get the same
+		return hinted{failed, "hand on less at a time, or the name of a file; flowcli task run --json-lines takes any number of lines"}
+	}
 	if call.IsWorkflow || call.Workflow != "" {
 		hint := "flowcli workflow rerun " + call.Id + " runs again what has not finished; a repair counts once it is committed and spawned"
 		if step := call.Error.GetCall(); step != "" && step != call.Id {

@@ -94,6 +94,9 @@ func (c *cli) remove(ctx context.Context, kind messages.Kind, name string, force
 	if gone.Object == nil {
 		gone.Object = &messages.Object{Kind: kind, Name: name}
 	}
+	if kind == messages.Kind_KIND_SOCKET {
+		c.tellSavedWith(ctx, gone.Object.Name)
+	}
 	return c.changed(gone)
 }
 

@@ -39,7 +39,10 @@ this machine, and goes on until it is interrupted: the functions stay as they we
 
 What .gitignore names is left out, and so are virtual environments. The directory's own
 repository, if it has one, is not touched; once you have committed there, "spawn -g ."
-runs that in the place of the saves.`,
+runs that in the place of the saves.
+
+--prefix does not change the names that stand in the code: what a function calls, or
+answers with, goes to the sockets without it.`,
 		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
@@ -144,6 +147,9 @@ func (d *development) run(ctx context.Context) error {
 				started = true
 				go func() { defer close(listening); d.listen(ctx) }()
 				d.c.notef("Waiting for saves in %s; call a function from another terminal: flowcli run SOCKET …", d.dir)
+				if d.prefix != "" {
+					d.c.notef("Sockets that the code calls, or has in a workflow, are those without the prefix: they do not run your saves")
+				}
 			}
 		}
 		select {

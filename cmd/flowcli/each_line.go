@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -109,6 +110,8 @@ func (c *cli) eachLine(ctx context.Context, socket string, f *callFlags, atOnce 
 		return err
 	case r.broken != nil:
 		return r.broken
+	case r.missed > 0 && f.id != "" && errors.As(r.first, new(callFailed)):
+		return hinted{linesFailed{r}, "under this --id a line keeps its failure: after a repair, flowcli rerun CALL --wait runs the call that its line of the output names"}
 	case r.missed > 0:
 		return linesFailed{r}
 	case r.lines == 0:

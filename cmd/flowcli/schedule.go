@@ -53,6 +53,9 @@ func newSchedulePause(c *cli, action, short string, paused bool) *cobra.Command 
 		if err != nil {
 			return attempting(action+" the schedule of", err)
 		}
+		if !c.structured() && r.Object.GetSocket().GetScheduled() {
+			c.notef("schedule of %s: %sd", name, action)
+		}
 		return c.changed(r)
 	}
 	return cmd

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -72,18 +73,24 @@ func (c *cli) saveWorkflow(ctx context.Context, name, text string) error {
 	saved := &messages.Override{Function: savedFunction, Code: text, Mixin: true, Version: 1}
 	processor := object(messages.Kind_KIND_PROCESSOR)
 	processor.Spec = &messages.Object_Processor{Processor: &messages.Processor{BuiltinEcho: true, Concurrency: 1, Overrides: []*messages.Override{saved}}}
+	known, err := net.Get(ctx, messages.Kind_KIND_SOCKET, name)
+	if err != nil && !errors.Is(err, messages.NotFound) {
+		return err
+	}
 	there, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
 	switch {
-	case errors.Is(err, messages.NotFound):
+	case err != nil && !errors.Is(err, messages.NotFound):
+		return err
+	case known != nil && !isSocketOf(known.Object, there.GetObject()):
+		return messages.Errorf(messages.Conflict, "save workflow", name, "there is a socket of this name, which runs something else").WithHint("choose another one: -n NAME")
+	case err != nil:
 		made := &spawning{c: c, net: net, queue: name}
 		if _, err := net.Create(ctx, processor); err != nil {
-			return err
+			return asSaving(err, name)
 		}
 		if err := made.makeQueue(ctx); err != nil {
 			return err
 		}
-	case err != nil:
-		return err
 	case savedIn(there.Object) == nil:
 		return messages.Errorf(messages.Conflict, "save workflow", name, "there is a processor of this name, which runs code").WithHint("choose another one: -n NAME")
 	default:
@@ -92,9 +99,9 @@ func (c *cli) saveWorkflow(ctx context.Context, name, text string) error {
 			return err
 		}
 	}
-	if _, err := net.Get(ctx, messages.Kind_KIND_SOCKET, name); !errors.Is(err, messages.NotFound) {
+	if known != nil {
 		c.notef("workflow %s: saved, version %d", name, saved.Version)
-		return err
+		return nil
 	}
 	socket := object(messages.Kind_KIND_SOCKET)
 	socket.Spec = &messages.Object_Socket{Socket: &messages.Socket{Processor: name, Queue: name, Function: savedFunction}}
@@ -102,6 +109,17 @@ func (c *cli) saveWorkflow(ctx context.Context, name, text string) error {
 		c.notef("workflow %s: saved; flowcli run %[1]s starts it", name)
 	}
 	return err
+}
+
+// asSaving words the refusal of a workflow's processor, of which people know nothing.
+func asSaving(err error, name string) error {
+	var refused *messages.Error
+	if !errors.As(err, &refused) {
+		return err
+	}
+	told := *refused
+	told.Op, told.Subject = "save workflow", name
+	return &told
 }
 
 // savedIn gives the workflow that a processor has in the place of code; nil: it has none.
@@ -131,6 +149,12 @@ func (c *cli) showSaved(ctx context.Context, name string) error {
 		return c.write(root)
 	}
 	c.notef("this is the tree that is saved; its runs: flowcli workflow ls %s", name)
+	if root.Name != "" { // which people look for in the first line
+		if err := document.WriteYAML(c.out, document.Object{{Name: "name", Value: root.Name}}); err != nil {
+			return err
+		}
+		root.Name = ""
+	}
 	return document.WriteYAML(c.out, root)
 }
 
@@ -151,7 +175,7 @@ func (c *cli) listSaved(ctx context.Context) error {
 		if err != nil {
 			return
 		}
-		rows = append(rows, []string{o.Name, strconv.FormatUint(saved.Version, 10), o.Owner, clock(o.Lastupdated), o.Status})
+		rows = append(rows, []string{o.Name, strconv.FormatUint(saved.Version, 10), o.Owner, clock(o.Lastupdated), strings.Replace(o.Status, "running", "ready", 1)})
 		list = append(list, document.Object{{Name: "name", Value: o.Name}, {Name: "version", Value: saved.Version}, {Name: "owner", Value: o.Owner},
 			{Name: "status", Value: o.Status}, {Name: "workflow", Value: root}})
 	})
@@ -162,45 +186,6 @@ func (c *cli) listSaved(ctx context.Context) error {
 		return c.write(list)
 	}
 	return c.table([]string{"Name", "Version", "Owner", "Last Updated", "Status"}, rows)
-}
-
-func newWorkflowRm(c *cli) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:     "rm NAME",
-		Short:   "Delete a saved workflow",
-		Long:    "Delete a saved workflow. What runs of it goes on.",
-		Example: "flowcli workflow rm nightly",
-		Args:    atMostOne,
-	}
-	nameFlags(cmd, "workflow")
-	force := cmd.Flags().Bool("force", false, "also when calls wait for it, which are cancelled, or plugs lead to it")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := named(cmd, args)
-		if err != nil {
-			return err
-		}
-		net, err := c.connect()
-		if err != nil {
-			return err
-		}
-		there, err := net.Get(cmd.Context(), messages.Kind_KIND_PROCESSOR, name)
-		if err == nil && savedIn(there.Object) == nil || errors.Is(err, messages.NotFound) {
-			return messages.Errorf(messages.NotFound, "delete workflow", name, "none is saved under this name").WithHint("flowcli workflow ls --saved")
-		}
-		for _, kind := range []messages.Kind{messages.Kind_KIND_SOCKET, messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_QUEUE} {
-			if err == nil {
-				_, err = net.Delete(cmd.Context(), kind, name, *force)
-			}
-			if errors.Is(err, messages.NotFound) {
-				err = nil
-			}
-		}
-		if err == nil {
-			c.notef("workflow %s: deleted", name)
-		}
-		return err
-	}
-	return cmd
 }
 
 // savedTree gives the tree that is kept under a name, as JSON.

@@ -129,7 +129,7 @@ func TestASavedWorkflowIsShownAsItCanBeSavedAgain(t *testing.T) {
 		Overrides: []*messages.Override{{Function: savedFunction, Code: `{"pipeline":["a",{"run":"b","args":["x: 1"]}],"name":"nightly"}`}}}}})
 	s := newShell(t, f)
 	shown := s.run("workflow", "show", "nightly")
-	wants(t, shown, 0, "pipeline:\n  - run: a\n  - run: b\n    args:\n      - 'x: 1'\nname: nightly\n")
+	wants(t, shown, 0, "name: nightly\npipeline:\n  - run: a\n  - run: b\n    args:\n      - 'x: 1'\n")
 	if again, err := tree.ReadYAML([]byte(shown.out)); err != nil || len(again.Parts) != 2 {
 		t.Errorf("read again: %v, %v", again, err)
 	}

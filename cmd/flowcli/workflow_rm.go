@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+func newWorkflowRm(c *cli) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "rm NAME",
+		Short:   "Delete a saved workflow",
+		Long:    "Delete a saved workflow. What runs of it goes on.",
+		Example: "flowcli workflow rm nightly",
+		Args:    atMostOne,
+	}
+	nameFlags(cmd, "workflow")
+	force := cmd.Flags().Bool("force", false, "also when calls wait for it, which are cancelled, or plugs lead to it")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		name, err := named(cmd, args)
+		if err != nil {
+			return err
+		}
+		net, err := c.connect()
+		if err != nil {
+			return err
+		}
+		if err := removeSaved(cmd.Context(), net, name, *force); err != nil {
+			return err
+		}
+		c.notef("workflow %s: deleted", name)
+		c.tellSavedWith(cmd.Context(), name)
+		return nil
+	}
+	return cmd
+}
+
+// removeSaved deletes the socket, the processor and the queue of a workflow. Others of that name stay.
+func removeSaved(ctx context.Context, net *client.Client, name string, force bool) error {
+	there, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
+	if err == nil && savedIn(there.Object) == nil || errors.Is(err, messages.NotFound) {
+		return messages.Errorf(messages.NotFound, "delete workflow", name, "none is saved under this name").WithHint("flowcli workflow ls --saved")
+	} else if err != nil {
+		return err
+	}
+	socket, err := net.Get(ctx, messages.Kind_KIND_SOCKET, name)
+	if err == nil && isSocketOf(socket.Object, there.Object) {
+		_, err = net.Delete(ctx, messages.Kind_KIND_SOCKET, name, force)
+	}
+	if err != nil && !errors.Is(err, messages.NotFound) {
+		return err
+	}
+	if _, err := net.Delete(ctx, messages.Kind_KIND_PROCESSOR, name, force); err != nil {
+		return err
+	}
+	// Never by force, which would take other sockets along.
+	if _, err := net.Delete(ctx, messages.Kind_KIND_QUEUE, name, false); !errors.Is(err, messages.NotFound) && !errors.Is(err, messages.Conflict) {
+		return err
+	}
+	return nil
+}
+
+func isSocketOf(socket, processor *messages.Object) bool {
+	of := socket.GetSocket().GetProcessor()
+	return processor != nil && (of == processor.Id || of == processor.Name)
+}
+
+// tellSavedWith names the saved workflows that have a socket as a step, which was deleted.
+func (c *cli) tellSavedWith(ctx context.Context, socket string) {
+	var names []string
+	// Where the network does not say, it is as if there were none.
+	_, _ = everyObject(ctx, c.network, &messages.ListRequest{Kind: messages.Kind_KIND_PROCESSOR}, maxListed, func(o *messages.Object) {
+		root, err := tree.Read([]byte(savedIn(o).GetCode()))
+		if err != nil {
+			return
+		}
+		parts, _ := root.Numbered()
+		if slices.ContainsFunc(parts, func(p *messages.Part) bool { return p.Kind == messages.PartKind_PART_STEP && p.Name == socket }) {
+			names = append(names, o.Name)
+		}
+	})
+	if len(names) > 0 {
+		c.notef("saved workflows that have %s as a step fail until it is there again: %s", socket, listed(names))
+	}
+}
