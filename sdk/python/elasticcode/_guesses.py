@@ -17,7 +17,12 @@ OF_SOCKETS = {
     "starmap": "map(tuples).options(spread=True) spreads each over the arguments",
     "chunks": "segment(socket, tuples, size) calls it in groups",
 }
-OF_TREES = dict.fromkeys(("get", "result", "delay", "apply_async", "compute"), "it has not been sent: run() gives its value, submit() a Result")
+OF_TREES = {
+    **dict.fromkeys(("get", "result", "delay", "apply_async", "compute"), "it has not been sent: run() gives its value, submit() a Result"),
+    **dict.fromkeys(
+        ("save", "schedule"), "a function that returns it keeps it under a name, with @task(cron=…) for a schedule; `flowcli workflow save` takes its document as JSON"
+    ),
+}
 OF_RESULTS = {
     **dict.fromkeys(("wait", "join", "value"), "get() waits, and gives the value"),
     "ready": "done() says whether it has ended",

@@ -38,6 +38,8 @@ def _without_json(value: Any) -> Any:
         advice = "; its decode() can be sent, or base64 of it"
     elif isinstance(value, (Iterator, Set, ValuesView, range)):
         advice = "; list(…) of it can be sent"
+    elif hasattr(type(value), "__workflow__"):
+        advice = "; several parts of a workflow stand in parallel([…]) or pipeline([…])"
     elif isinstance(value, Result):
         advice = "; its get() can be sent, and a pipeline hands it on by itself"
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable{advice}")

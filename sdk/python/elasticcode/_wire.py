@@ -152,7 +152,9 @@ class Here(Network):
         self.addresses = []
 
     def ask(self, method: str, request: Mapping[str, Any], wait: float = 0.0, patience: float = PATIENCE, parent: str = "") -> dict[str, Any]:
-        raise Refused(f"testing.local runs calls to their end and keeps nothing of them, so it cannot do {method}; testing.node can")
+        raise Refused(
+            "testing.local runs calls to their end and keeps nothing of them, so it cannot wait for an event, show a tree, steer or rerun: events=… answers events, and testing.node can do the rest"
+        )
 
     def call(self, request: Mapping[str, Any]) -> dict[str, Any]:
         """Runs a call or a workflow to its end, and tells of it as Tasks/Result does."""

@@ -307,8 +307,8 @@ class Result(Generic[R]):
 
     @property
     def awaits(self) -> list[str]:
-        """The events that it waits for now."""
-        return [str(e["event"]) for e in self._workflow().get("awaits", ())]
+        """The events that it waits for now, also in workflows that its steps have answered with; tree() has their paths."""
+        return [str(e["event"]) for e in self._ask("Tasks/GetCall", {"id": self.id, "inner": True}).get("awaits", ())]
 
     def wait_for(self, event: str, timeout: float | str | None = None) -> None:
         """Waits until the workflow has come to an event: before that it takes no answer. If it fails first, that is raised."""
@@ -337,15 +337,26 @@ class Result(Generic[R]):
         """Runs a workflow that has ended again, as a new one: from where it failed, or from the part at a path, "root" being all of it.
 
         What had finished before is taken over. given is what comes in there, in place of what came in before. It runs
-        today's code, or with same_code that with which the old one began.
+        today's code, or with same_code that with which the old one began. A call that has failed is sent again as it was.
         """
-        request = {"id": self._workflow()["id"], "from": _path(start), "key": _wire.new_key(), "sameCode": same_code}
+        old = self._workflow()
+        if not old.get("isWorkflow") and start is None and given is ... and not same_code:
+            return self._redrive(old)
+        request = {"id": old["id"], "from": _path(start), "key": _wire.new_key(), "sameCode": same_code}
         if given is not ...:
             request["data"] = _values.encode(given)
         sent = self._ask("Workflows/Rerun", request)
         if sent.get("warning"):
             warnings.warn(sent["warning"], stacklevel=2)
         return Result(str(sent["id"]), network=self._network)
+
+    def _redrive(self, call: Mapping[str, Any]) -> Result[R]:
+        if call.get("state") not in ("failed", "expired"):
+            raise Refused(f"call {self.id} is {call.get('state')}, and has not failed: submit() makes a new one")
+        (sent,) = self._ask("Tasks/RedriveDead", {"ids": [self.id]})["redriven"]
+        if "error" in sent:
+            raise Refused(f"call {self.id} cannot be sent again: {sent['error'].get('reason', '')}")
+        return Result(str(sent["call"]), network=self._network)
 
     def tree(self, path: str = "") -> str:
         """The workflow's tree with what has become of each part, as `flowcli workflow show` prints it; or the part at a path."""

@@ -6,7 +6,7 @@ import copy
 import queue
 import time
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence, Sized
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
 from . import _batch, _guesses, _values, _wire
@@ -80,7 +80,7 @@ class Socket(Sockets, Generic[P, R]):
     def submit(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Sends a call. What was submitted is durable once the result has an id; a process does not end before that."""
         if self._policy:  # which steps of workflows have: it is one of one step
-            return _batch.send({"workflow": _values.encode(self.step_without_input(*a, **k).document), "waitFull": True, **self._options})
+            return _batch.send({"workflow": _values.encode({**self._step(a, k), "input": False}), "waitFull": True, **self._options})
         request = {"socket": self.name, "waitFull": True, **self._options}
         if a and k:
             request["positional"] = [_values.encode(v) for v in a]
@@ -126,6 +126,7 @@ class Socket(Sockets, Generic[P, R]):
         place of its value; else it is raised there, and what is under way goes on. An element of slow input is sent when it
         comes, and its value is given once the next has come: the input is read in the caller's thread. After a thousand that
         came without a wait they are sent together, so the last of such a burst go when the next one comes.
+        In a coroutine, write `async for value in socket.map(elements).submit()`.
         """
         if errors not in ("stop", "collect") or concurrency < 1:
             raise Refused("errors is stop or collect, and concurrency at least 1")
@@ -169,6 +170,16 @@ class Socket(Sockets, Generic[P, R]):
 
     def step(self, *a: Any, **k: Any) -> Tree[R]:
         """A part of a workflow: the function, with what comes in as its first argument and these behind it."""
+        self._refuse_as_part()
+        return Tree(self._step(a, k))
+
+    def _refuse_as_part(self) -> None:
+        if "key" in self._options:
+            raise Refused("a part of a workflow has no key; the whole gets one when it is sent: tree.run(key=…), tree.submit(key=…)")
+        if "tracking" in self._options:
+            raise Refused("a part of a workflow has no tracking of its own: it belongs to the run of its workflow")
+
+    def _step(self, a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, Any]:
         fields: dict[str, Any] = {"run": self.name}
         if a:
             fields["args"] = list(a)
@@ -176,7 +187,7 @@ class Socket(Sockets, Generic[P, R]):
             fields["named"] = dict(k)
         if "priority" in self._options:
             fields["priority"] = self._options["priority"]
-        return Tree({**fields, **self._policy})
+        return {**fields, **self._policy}
 
     p = step  # as the reference has it
 
@@ -192,6 +203,7 @@ class Socket(Sockets, Generic[P, R]):
         With errors="stop" the first failure ends it; with "finish" all others run before it fails, and a rerun has only those to
         run that failed; with "collect" it gives {"value": …} or {"error": …} for each.
         """
+        self._refuse_as_part()
         fields: dict[str, Any] = {"map": self.name, **self._policy}
         if "priority" in self._options:
             fields["priority"] = self._options["priority"]

@@ -11,6 +11,7 @@ What needs a network (retries, time limits, reruns, logs) is tested on a real on
 
 from __future__ import annotations
 
+import ast
 import asyncio
 import contextlib
 import difflib
@@ -239,8 +240,18 @@ def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:
     for name in stand_ins:
         module, _, function = name.rpartition(".")
         beside = [other.rpartition(".")[2] for other in found if other.rpartition(".")[0] == module]
-        if name not in found and (near := difflib.get_close_matches(function, beside, 1, 0.7)) and module:
+        if name not in found and (whole := [other for other in found if other.endswith("." + name)]):
+            warnings.warn(f"the stand-in {name} replaces no function; did you mean {whole[0]}?", stacklevel=5)
+        elif name not in found and (near := difflib.get_close_matches(function, beside, 1, 0.7)) and module:
             warnings.warn(f"the stand-in {name} replaces no function; did you mean {module}.{near[0]}?", stacklevel=5)
+
+
+def _defined_in(module: ModuleType) -> set[str]:
+    try:
+        top = ast.parse(inspect.getsource(module)).body
+    except (OSError, TypeError):  # it has no source
+        return set()
+    return {statement.name for statement in top if isinstance(statement, (ast.FunctionDef, ast.AsyncFunctionDef))}
 
 
 def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[..., Any]]:
@@ -248,7 +259,8 @@ def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[.
     if isinstance(given, Mapping):
         return dict(given)
     if isinstance(given, ModuleType):
-        own = {name: f for name, f in vars(given).items() if callable(f) and not isinstance(f, type) and getattr(f, "__module__", "") == given.__name__}
+        defined = _defined_in(given)  # what is patched has another __module__
+        own = {name: f for name, f in vars(given).items() if callable(f) and (name in defined or not isinstance(f, type) and getattr(f, "__module__", "") == given.__name__)}
         return {f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}
     if isinstance(given, (list, tuple)):
         found: dict[str, Callable[..., Any]] = {}
@@ -290,6 +302,8 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
 
     functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which later ones count.
     """
+    if not isinstance(events, (Mapping, type(None))):
+        raise Refused("the second argument has answers to events; several modules go into a list: testing.local([orders, crawl])")
     for name, answer in (events or {}).items():
         if isinstance(answer, BaseException):
             raise Refused(f"any answer lets the workflow go on: to refuse the event {name}, give testing.Refusal({str(answer)!r})")

@@ -101,6 +101,16 @@ class Trees(unittest.TestCase):
             self.assertEqual(add.map([(1, 2), (3, 4)]).options(spread=True).run(), [3, 7])
         self.assertEqual(ran, [])
 
+    def test_a_patched_function_is_the_one_that_runs(self):
+        emit = Socket(sample.emit_one)
+        for stand_in in (mock.Mock(return_value="x"), lambda _: "x"):
+            with mock.patch.object(sample, "emit_one", stand_in), testing.local(sample):
+                self.assertEqual(emit(1), "x")
+        with self.assertWarnsRegex(UserWarning, "did you mean .*sample.emit_one"), testing.local([sample, {"emit_one": print}]):
+            pass
+        with self.assertRaisesRegex(Refused, "go into a list"), testing.local(sample, sample):
+            pass
+
     def test_a_segment_keeps_what_its_step_says(self):
         built = segment(Socket("add_two").options(retries=1).step(10), [1, (2,), [3]], 2)
         self.assertIn(built.document, [case["tree"] for case in GOLDEN["cases"]])

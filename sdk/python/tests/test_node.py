@@ -282,6 +282,39 @@ class Node(unittest.TestCase):
         again.answer("approved")
         self.assertEqual(again.get(60), 1)
 
+    def test_a_workflow_within_another_is_answered_and_rerun_by_it(self):
+        def save(*parts):
+            tree = json.dumps({"name": "within", "pipeline": parts})
+            subprocess.run([str(BIN / "flowcli"), "workflow", "save", "-"], input=tree, text=True, check=True, capture_output=True)
+
+        save("store.price", {"event": "approved"})
+        sent = pipeline([sample("emit_one"), Socket("within").map()]).submit(["pen", "pen"])
+        while len(sent.awaits) < 2:
+            sent.wait_for("approved", 60)
+        self.assertRegex(sent.tree(), f"1.1.1 +waits for an answer: flowcli workflow answer {sent.id} approved --path 1.1.1")
+        self.assertEqual((sent.logs("0"), sent.logs("1.0")), ("", "[1.0.0] pen\n"))
+        self.assertRaisesRegex(ValueError, "2 parts wait for approved", sent.answer, "approved")
+        sent.refuse("approved", "no", path="1.1.1")
+        self.assertEqual(sent.exception(60).message, "no")
+        again = sent.rerun()
+        while len(again.awaits) < 2:
+            again.wait_for("approved", 60)
+        again.answer("approved", path="1.0.1")
+        again.answer("approved")
+        self.assertEqual((again.get(60), again.logs()), ([3, 3], ""))
+
+        alone = Socket("within").submit("ink")
+        self.assertIsInstance(alone.exception(60), KeyError)
+        save("store.price")
+        with self.assertWarnsRegex(UserWarning, "another one is saved as within"):
+            alone.rerun()
+
+    def test_a_call_that_failed_is_run_again(self):
+        sent = sample("fail").submit("because")
+        sent.exception(60)
+        again = sent.rerun()
+        self.assertEqual((again.exception(60).message, again.id == sent.id), ("because", False))
+
     def test_who_reruns_is_told_of_a_dead_letter_that_stays(self):
         def flowcli(*args, env=None, input=None):
             return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=True, capture_output=True)
@@ -297,10 +330,10 @@ class Node(unittest.TestCase):
         sent = Socket("fails_at_once").submit("because")
         self.assertEqual(sent.exception(60).message, "because")
         self.assertIn("flowcli dead drop " + sent.id, flowcli("rerun", sent.id, env=ada).stderr)
-        program = subprocess.run([sys.executable, "-c", f"from elasticcode import Result; Result({sent.id!r}).rerun()"], env=ada, text=True, check=True, capture_output=True)
+        program = subprocess.run([sys.executable, "-c", f"from elasticcode import Result; Result({sent.id!r}).rerun('root')"], env=ada, text=True, check=True, capture_output=True)
         self.assertIn("flowcli dead drop " + sent.id, program.stderr)
         self.assertIn(sent.id, letters())
-        self.assertEqual(flowcli("rerun", sent.id).stderr, "")
+        self.assertEqual(flowcli("rerun", sent.id, "--from", "root").stderr, "")
         self.assertNotIn(sent.id, letters())
 
     def test_a_workflow_ends_though_its_sender_is_gone(self):

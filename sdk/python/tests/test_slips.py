@@ -18,6 +18,9 @@ class Slips(unittest.TestCase):
         for slip, words in (
             (lambda: Result(None), "None is no id"),
             (lambda: Result(""), "'' is no id"),
+            (lambda: f.options(key="k").map([1]), r"tree.run\(key"),
+            (lambda: pipeline([f.options(key="k")]), "has no key"),
+            (lambda: f.options(tracking="t").step(), "has no tracking"),
             (lambda: Socket(f), "a socket already"),
             (lambda: pipeline([f, [f, f]]), r"write parallel\("),
         ):

@@ -211,6 +211,10 @@ def remedy(value: Any) -> str:
         return ", and has no order; return sorted(...) or list(...) of it"
     if isinstance(value, (bytes, bytearray)):
         return "; return a text: its decode(), or base64"
+    if is_of(value, "elasticcode.tree", "Tree"):
+        return "; a function answers with one workflow: return parallel([...]) or pipeline([...]) of its parts"
+    if is_of(value, "elasticcode.result", "Result"):
+        return "; return a workflow without submit(), or a call as socket.step_without_input(...): then this call gives what that gives"
     return "; return a dict, or a text"
 
 
