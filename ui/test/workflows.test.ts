@@ -58,6 +58,22 @@ test("parts without a call say why", async () => {
   await visitor.done(page);
 });
 
+test("the members of a map are answered one by one", async () => {
+  const workflow = JSON.stringify({ name: "each", map: { pipeline: [{ event: "ok", gives: "answer" }] } });
+  const { id = "" } = await network.ask("Tasks/Submit", { workflow, data: "[1, 2]" });
+  const page = await visitor.visit(`${network.url}/ui/workflows`);
+  await page.getByRole("link", { name: "each member 1" }).click();
+  await page.getByText("This is member 1 of workflow").getByRole("link").click();
+  for (const [path, typed] of [["1.0", "looks good"], ["0.0", "7"]] as const) {
+    await page.getByRole("row", { name: `${path} waiting` }).getByRole("button", { name: "Answer…" }).click();
+    await page.getByLabel("Answer, as JSON").fill(typed);
+    await page.getByRole("button", { name: "Answer", exact: true }).click();
+  }
+  await page.getByRole("row", { name: /map each.* finished .*2 finished/ }).waitFor();
+  assert.equal((await call(id)).result, '[7,"looks good"]');
+  await visitor.done(page);
+});
+
 test("a workflow that failed says where, and is run again from there", async () => {
   const page = await visitor.visit(`${network.url}/ui/workflows?state=failed`);
   await page.getByRole("link", { name: "premiere" }).first().click();
@@ -67,5 +83,8 @@ test("a workflow that failed says where, and is run again from there", async () 
   await page.getByRole("button", { name: "Run again", exact: true }).click();
   await page.waitForURL((url) => !url.pathname.endsWith(sent.failed));
   await page.getByRole("row", { name: /0.0.1.3 failed/ }).waitFor();
+  await page.getByRole("row", { name: /map media.encode .*3 taken over/ }).waitFor();
+  await page.goBack();
+  await page.getByText("Run again as").waitFor();
   await visitor.done(page);
 });

@@ -22,12 +22,16 @@ export function SocketLink({ name }: { name: string | undefined }) {
   );
 }
 
+/** isMember says that a workflow is what a map of another one does for an element. */
+export const isMember = (call: CallInfo): boolean => !!call.isWorkflow && !!call.flowparent && !!call.path && !call.round;
+
 /** Where is the socket of a call; of a workflow its name, which leads to its tree. */
 export function Where({ of }: { of: CallInfo | undefined }) {
   if (!of?.isWorkflow) return <SocketLink name={of?.socket} />;
   return (
     <Link to={href(`/calls/${of.id}`)} title="a workflow">
       <Text>{of.socket}</Text>
+      {isMember(of) && <span className="muted"> member {of.path}</span>}
     </Link>
   );
 }

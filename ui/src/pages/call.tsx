@@ -21,7 +21,7 @@ import { Traceback } from "../look/traceback";
 
 /** Call is one call: what became of it, attempt by attempt, and what it waits for. */
 export function Call({ id }: { id: string }) {
-  const live = useLive("Tasks/GetCall", { id, arguments: true }, 1000);
+  const live = useLive("Tasks/GetCall", { id, arguments: true, inner: true }, 1000);
   const gone = live.error?.info;
   if (gone?.kind === "GONE" && !live.data) {
     return (

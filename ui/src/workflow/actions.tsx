@@ -2,7 +2,7 @@ import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import type { CallInfo } from "../api/messages";
 import { refresh } from "../live/live";
-import { ended } from "../look/call";
+import { ended, isMember } from "../look/call";
 import { Problem } from "../look/parts";
 import { RerunDialog } from "./dialogs";
 import { sure } from "../look/sure";
@@ -19,6 +19,7 @@ export function Steer({ call }: { call: CallInfo }) {
     setError(undefined);
     work.then(refresh, (e: unknown) => setError(told(e)));
   };
+  if (isMember(call)) return null; // it is steered by the workflow that it lies in
   return (
     <>
       {ended(call.state) ? (

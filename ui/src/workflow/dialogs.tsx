@@ -6,6 +6,16 @@ import { Dialog, Problem } from "../look/parts";
 import { Text } from "../look/text";
 import { go, href } from "../place";
 
+/** asJSON takes words as a text. What begins like JSON stays as it is: the node says what is wrong with it. */
+function asJSON(typed: string): string {
+  try {
+    JSON.parse(typed);
+    return typed;
+  } catch {
+    return /^\s*[[{"]/.test(typed) ? typed : JSON.stringify(typed.trim());
+  }
+}
+
 /** AnswerDialog answers an event that a workflow waits for, or refuses it: then the part fails. */
 export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awaited; close: () => void }) {
   const [data, setData] = useState("");
@@ -13,7 +23,7 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
   const [error, setError] = useState<Refusal>();
   const answer = (refuse: boolean) => {
     setError(undefined);
-    ask("Workflows/Answer", { id, event: awaited.event ?? "", path: awaited.path ?? "", ...(refuse ? { refuse, reason } : data.trim() ? { data } : {}) }).then(
+    ask("Workflows/Answer", { id, event: awaited.event ?? "", path: awaited.path ?? "", ...(refuse ? { refuse, reason } : data.trim() ? { data: asJSON(data) } : {}) }).then(
       () => (refresh(), close()),
       (e: unknown) => setError(told(e)),
     );
@@ -21,7 +31,7 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
   return (
     <Dialog title={`Answer “${awaited.event}”`} close={close}>
       <label>
-        Answer, as JSON; it may be empty
+        Answer, as JSON or as words; it may be empty
         <textarea rows={3} spellCheck={false} value={data} onChange={(event) => setData(event.target.value)} autoFocus />
       </label>
       <label>

@@ -7,11 +7,14 @@ export interface Outline {
   of: Map<string, string>;
   /** The states of all that is in a part. */
   within: Map<string, Set<string>>;
+  /** The members of a map by their states. */
+  counts: Map<string, Record<string, number>>;
 }
 
 export function outlineOf(parts: PartInfo[]): Outline {
-  const outline: Outline = { of: new Map(), within: new Map() };
-  for (const { path = "", state } of parts) {
+  const outline: Outline = { of: new Map(), within: new Map(), counts: new Map() };
+  for (const { path = "", state, counts } of parts) {
+    if (counts) outline.counts.set(path, counts);
     if (!state) continue;
     outline.of.set(path, state);
     for (let dot = path.indexOf("."); dot >= 0; dot = path.indexOf(".", dot + 1)) {
@@ -25,9 +28,9 @@ export function outlineOf(parts: PartInfo[]): Outline {
 /** stateOf gives what became of a part, whose own call and those of all in it are given; empty: it is not known. */
 export function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[], outline: Outline): string {
   const told = outline.of.get(part.path);
+  if (!own?.error && call.awaits?.some((a) => !part.path || `${a.path}.`.startsWith(`${part.path}.`))) return "waiting";
   if (own) return told === "taken over" ? told : (own.state ?? "");
-  if (!part.path) return call.awaits?.length ? "waiting" : (call.state ?? "");
-  if (call.awaits?.some((a) => `${a.path}.`.startsWith(`${part.path}.`))) return "waiting";
+  if (!part.path) return call.state ?? "";
   if (inner.some((step) => !ended(step.state))) return "running";
   // The outline may be older than the calls.
   if (told && !(told === "not begun" && inner.length > 0)) return told;

@@ -17,10 +17,11 @@ type Json = { [key: string]: unknown };
 const kinds = ["pipeline", "parallel", "map", "funnel", "segment", "sleep", "event", "run"] as const;
 const below = (path: string, label: string): string => (path ? `${path}.${label}` : label);
 
-/** treeOf reads the tree of a workflow; undefined: the call is none. Only names are read of it: values stay text elsewhere. */
+/** treeOf reads the tree of a workflow; undefined: the call is none, or its tree is a part of another's. Only names are read of it: values stay text elsewhere. */
 export function treeOf(call: CallInfo): Part | undefined {
   if (!call.isWorkflow || !call.arguments) return undefined;
-  return read((JSON.parse(asData(call.arguments)) as unknown[])[0], "", "");
+  const [document] = JSON.parse(asData(call.arguments)) as unknown[];
+  return document === null ? undefined : read(document, "", "");
 }
 
 function read(json: unknown, path: string, role: string): Part {

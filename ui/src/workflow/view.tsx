@@ -1,12 +1,13 @@
 import { useState } from "react";
 import type { Awaited, CallInfo } from "../api/messages";
 import { useLive } from "../live/live";
-import { CallLink, ended, firstLine, Outcome } from "../look/call";
+import { CallLink, ended, firstLine, isMember, Outcome } from "../look/call";
 import { count } from "../look/count";
 import { Shown, State } from "../look/parts";
 import { Text } from "../look/text";
 import { between, lasting, millis, useNow } from "../look/time";
 import { href, Link } from "../place";
+import { Asked, askedIn } from "./asked";
 import { AnswerDialog, RerunDialog } from "./dialogs";
 import { outlineOf, stateOf, type Outline } from "./state";
 import { membersOf, stepsOf, treeOf, under, type Part } from "./tree";
@@ -23,10 +24,10 @@ export function Tree({ call }: { call: CallInfo }) {
   const first = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: most } : undefined, every);
   const failed = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, states: ["failed", "expired"] } : undefined, every);
   const open = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, unfinished: true } : undefined, every);
-  // The node reads all steps for this. A question keeps its first pace, so one that has grown large is asked for by another name.
-  const told = useLive("Workflows/Get", small.data ? { id: call.id ?? "", path: large ? "root" : "" } : undefined, large ? Math.max(every, 5000) : every);
   const root = treeOf(call);
-  if (!root) return null;
+  // The node reads all steps for this. A question keeps its first pace, so one that has grown large is asked for by another name.
+  const told = useLive("Workflows/Get", root && small.data ? { id: call.id ?? "", path: large ? "root" : "" } : undefined, large ? Math.max(every, 5000) : every);
+  if (!root) return <Elsewhere call={call} />;
   return (
     <Shown live={small} rows={8}>
       {(data) => {
@@ -35,12 +36,37 @@ export function Tree({ call }: { call: CallInfo }) {
         const total = Number(data.total ?? 0);
         return (
           <>
+            {told.data?.reruns?.map((again) => (
+              <p key={again.call}>
+                Run again as <CallLink id={again.call} /> <State of={again.state} />
+              </p>
+            ))}
             {total > most + 1 && <p className="muted">{total.toLocaleString()} steps and more have begun. Shown are the first {most.toLocaleString()}, what is under way, and what failed.</p>}
             <Parts call={call} root={root} outline={outlineOf(told.data?.parts ?? [])} steps={stepsOf(call.id ?? "", [...all.values()].sort((a, b) => millis(a.received) - millis(b.received)))} />
           </>
         );
       }}
     </Shown>
+  );
+}
+
+/** Elsewhere stands for a workflow without a tree of its own: a member of a map, or what begins after a failure. */
+function Elsewhere({ call }: { call: CallInfo }) {
+  const [awaited, setAwaited] = useState<Awaited>();
+  return (
+    <>
+      <p>
+        This is {isMember(call) ? `member ${call.path}` : "the on_error"} of workflow <CallLink id={call.parent} />, which has its tree. Provenance lists its steps.
+      </p>
+      {!isMember(call) && call.awaits && (
+        <table className="tree">
+          <tbody>
+            <Asked of={call.awaits} depth={0} answer={setAwaited} />
+          </tbody>
+        </table>
+      )}
+      {awaited && <AnswerDialog id={call.id ?? ""} awaited={awaited} close={() => setAwaited(undefined)} />}
+    </>
   );
 }
 
@@ -110,7 +136,8 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
   const members = part.kind === "map" || part.kind === "segment" ? membersOf(part, steps) : [];
   const whole = !part.path && part.kind !== "run" ? { ...call, started: call.received ?? "" } : undefined; // its time is the workflow's own
   const inner = own ? [own] : whole ? [whole] : under(part, steps);
-  const awaited = call.awaits?.find((a) => (a.path ?? "") === part.path);
+  const awaited = part.kind === "event" ? call.awaits?.find((a) => (a.path ?? "") === part.path) : undefined;
+  const asked = askedIn(call, part);
   const state = stateOf(call, part, own, inner, outline);
   const begun = state !== "" && state !== "not begun" && state !== "skipped";
   return (
@@ -125,7 +152,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           <Bar of={inner} span={span} now={now} since={awaited ? millis(awaited.since) : undefined} />
         </td>
         <td className="wide">
-          {members.length > 0 ? <Members of={members} /> : own ? <><CallLink id={own.id} /> <Outcome of={own} /></> : awaited ? <span className="warn">waits for somebody to answer “{awaited.event}”</span> : null}
+          {members.length > 0 ? <Members of={members} told={outline.counts.get(part.path)} /> : own ? <><CallLink id={own.id} /> <Outcome of={own} /></> : awaited ? <span className="warn">waits for somebody to answer “{awaited.event}”</span> : null}
         </td>
         <td>
           {awaited && (
@@ -140,7 +167,8 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           )}
         </td>
       </tr>
-      {members.filter((member) => member.error || member.state === "running").slice(0, 10).map((member) => (
+      <Asked of={asked} depth={depth + 1} answer={answer} />
+      {members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => `${a.path}.`.startsWith(`${member.path}.`)))).slice(0, 10).map((member) => (
         <tr key={member.id} className="member">
           <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }}>
             <span className="kind">{member.path}</span>
@@ -187,10 +215,10 @@ function Bar({ of, span, now, since }: { of: CallInfo[]; span: Span; now: number
   );
 }
 
-/** Members counts those of a list by what became of them. */
-function Members({ of }: { of: CallInfo[] }) {
-  const counts = new Map<string, number>();
-  for (const member of of) counts.set(member.state ?? "", (counts.get(member.state ?? "") ?? 0) + 1);
+/** Members counts those of a list by what became of them: as the node has told, which knows all, or else those at hand. */
+function Members({ of, told }: { of: CallInfo[]; told: Record<string, number> | undefined }) {
+  const counts = new Map(Object.entries(told ?? {}));
+  for (const member of told ? [] : of) counts.set(member.state ?? "", (counts.get(member.state ?? "") ?? 0) + 1);
   return (
     <span className="counts">
       {[...counts].map(([state, n]) => (
@@ -198,7 +226,7 @@ function Members({ of }: { of: CallInfo[] }) {
           {n.toLocaleString()} {state}
         </span>
       ))}
-      <span className="muted">of {count(of.length, "that has begun", "that have begun")}</span>
+      {!told && <span className="muted">of {count(of.length, "that has begun", "that have begun")}</span>}
     </span>
   );
 }
