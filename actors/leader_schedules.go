@@ -16,7 +16,7 @@ const (
 	// longer was as good as not there.
 	stuckAfter = 10 * time.Second
 	// clockLook is how long at most the leader sleeps between two looks at the
-	// clock while there are schedules: the clock of the machine may be set, or
+	// clock while there are schedules or timers: the clock of the machine may be set, or
 	// stand still while the machine sleeps.
 	clockLook = time.Minute
 	// clocksDiffer is how far ahead of the clock the last tick or the beginning of a schedule may
@@ -141,7 +141,7 @@ func (l *leader) armSchedules(c actor.Context) {
 	idle := true
 	for _, tick := range l.schedules.due {
 		idle = idle && tick.pending
-		if at := time.UnixMicro(tick.at); !tick.pending && at.Before(first) {
+		if at := alarmFor(tick.at); !tick.pending && at.Before(first) {
 			first = at
 		}
 	}

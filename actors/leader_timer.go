@@ -37,6 +37,14 @@ func (a *alarmClock) disarm() {
 	}
 }
 
+// alarmFor is when to wake for a moment of the machine's clock, in microseconds. It counts by the monotonic clock, as
+// timers do: else an alarm that was set before the clock was put forward would pass for the earlier one, however far off.
+// And it is clockLook away at most, since that moment may come sooner.
+func alarmFor(micros int64) time.Time {
+	now := time.Now()
+	return now.Add(min(time.UnixMicro(micros).Sub(now), clockLook))
+}
+
 // lookForTimer looks for the partition's next timer soon.
 func (l *leader) lookForTimer(c actor.Context) {
 	if !l.looking && !l.ticking {
@@ -48,7 +56,7 @@ func (l *leader) lookForTimer(c actor.Context) {
 func (l *leader) armTimer(c actor.Context) {
 	l.looking = false
 	if at, ok := l.config.State.NextTimer(); ok {
-		due := time.UnixMicro(at)
+		due := alarmFor(at)
 		if buggify.On(buggify.LateTimer) {
 			due = due.Add(time.Second)
 		}
@@ -69,7 +77,7 @@ func (l *leader) tick(c actor.Context) {
 	if !ok {
 		return
 	}
-	if due := time.UnixMicro(at); due.After(time.Now()) {
+	if due := alarmFor(at); due.After(time.Now()) {
 		l.timer.arm(l.system, c.Self(), due, &timerDue{})
 		return
 	}
