@@ -52,6 +52,7 @@ func (a *agent) keepAlive(c actor.Context) {
 	a.beat(c)
 	a.retire()
 	a.cpus.endUnused()
+	a.followProcesses(c)
 	a.endCostly()
 	for group := range a.groups {
 		leader, ok := a.config.Leader(group)

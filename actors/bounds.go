@@ -41,7 +41,12 @@ func (j *job) tooTight(l *life) string {
 type life struct {
 	calls atomic.Int64 // that it has ended
 	base  int64        // bytes of memory before its first call
-	used  func() (memory int64, cpu time.Duration)
+
+	worker   Worker // to ask what it is and takes; only its owner tells it anything
+	name     string // unique in the session
+	slot     int    // number of the one that started it
+	firstPID int    // when it was ready
+	shared   tally
 
 	ready     time.Time     // when it was
 	startTook time.Duration // until then

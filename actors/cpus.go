@@ -64,6 +64,7 @@ type claim struct {
 	order   uint64    // the same, as a number
 	worker  bool      // it has a process
 	process int       // its id, from when it is ready until it has ended; 0: there is none
+	warm    warm      // for as long; other slots may take it over
 
 	call messages.CallID // that it was asked for last; for people
 }

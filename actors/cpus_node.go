@@ -123,10 +123,10 @@ func (n *nodeCPUs) stays(c *claim) {
 	c.worker, c.used = true, time.Now()
 }
 
-func (n *nodeCPUs) ready(c *claim, process int) {
+func (n *nodeCPUs) ready(c *claim, process int, w warm) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	c.process = process
+	c.process, c.warm = process, w
 }
 
 func (n *nodeCPUs) stopped(c *claim) {

@@ -50,11 +50,29 @@ func (p *cpus) evict() (ended []*claim) {
 	if p.memory == 0 || excess <= 0 {
 		return nil
 	}
+	awaited := p.awaited()
+	for _, c := range awaited {
+		excess -= c.memory // it is counted for the slot that takes it over, too
+	}
 	for _, c := range p.parked() {
-		if excess > 0 && c.memory > 0 {
+		if excess > 0 && c.memory > 0 && !slices.Contains(awaited, c) {
 			excess -= c.memory
 			ended = append(ended, c)
 		}
 	}
 	return p.end(ended)
+}
+
+// awaited gives the claims whose workers are about to be taken over by slots that have got a CPU.
+func (p *cpus) awaited() (all []*claim) {
+	for _, c := range p.claims {
+		if c.state != claimBusy || c.worker || c.kept {
+			continue
+		}
+		donors := p.donors(c)
+		if i := slices.IndexFunc(donors, func(d *claim) bool { return !slices.Contains(all, d) }); i >= 0 {
+			all = append(all, donors[i])
+		}
+	}
+	return all
 }

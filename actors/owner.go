@@ -24,11 +24,13 @@ type owner struct {
 	workers Workers
 	env     messages.Environment
 	slot    *actor.PID
+	number  int   // of the slot
+	moved   *hold // the worker to begin with, from another slot; nil: none
 
 	processor string // name
 
 	generation uint64
-	worker     Worker
+	worker     *hold
 	asked      time.Time // for the worker
 	cancel     context.CancelFunc
 	reaped     chan struct{} // closed when the worker's processes are gone
@@ -80,7 +82,7 @@ type (
 		generation uint64
 		pid        int
 		dir        string
-		life       *life
+		held       *hold
 	}
 	done struct {
 		generation uint64
@@ -178,12 +180,17 @@ func (o *owner) start(c actor.Context) {
 	o.cancel = cancel
 	// The worker's goroutine must not touch the actor: it posts to it.
 	system, self, generation, reaped := o.system, c.Self(), o.generation, o.reaped
-	worker, err := o.workers.Start(ctx, o.env, func(some ...Event) {
+	events := func(some ...Event) {
 		if _, last := some[len(some)-1].(Exited); last {
 			close(reaped)
 		}
 		system.tell(self, &workerEvents{generation, some})
-	})
+	}
+	if o.moved.accept(ctx, events) {
+		o.worker = o.moved
+		return
+	}
+	worker, err := startMovable(ctx, o.workers, o.env, events)
 	if err != nil {
 		o.fail(c, Exited{Reason: err.Error()})
 	}
@@ -267,8 +274,7 @@ func (o *owner) events(c actor.Context, some []Event) {
 	for _, e := range some {
 		switch e := e.(type) {
 		case Ready:
-			o.base, _ = o.worker.Used()
-			c.Send(o.slot, &ready{o.generation, o.worker.PID(), o.worker.Dir(), &life{base: o.base, used: o.worker.Used, ready: time.Now(), startTook: time.Since(o.asked)}})
+			o.ready(c)
 		case Begun:
 			if len(o.fed) > 0 && o.fed[0].attempt() == (attempt{e.Call, e.Attempt}) {
 				o.fed[0].read()
@@ -296,6 +302,17 @@ func (o *owner) events(c actor.Context, some []Event) {
 		}
 	}
 	o.told(c, ended)
+}
+
+// ready tells the slot of its worker. One that comes from another slot goes on with its life.
+func (o *owner) ready(c actor.Context) {
+	h, pid := o.worker, o.worker.PID()
+	if h.life == nil {
+		base, _ := h.Used()
+		h.life = &life{base: base, worker: h.worker, name: c.Self().Id, slot: o.number, firstPID: pid, ready: time.Now(), startTook: time.Since(o.asked)}
+	}
+	o.base, o.worked = h.life.base, h.life.calls.Load() > 0
+	c.Send(o.slot, &ready{o.generation, pid, h.Dir(), h})
 }
 
 func (o *owner) told(c actor.Context, ended []*Done) {

@@ -26,7 +26,7 @@ func (p *cpus) started(c *claim, now time.Time) decided {
 }
 
 // stopped says that a slot's worker has ended.
-func (p *cpus) stopped(c *claim) { c.worker, c.process = false, 0 }
+func (p *cpus) stopped(c *claim) { c.worker, c.process, c.warm = false, 0, warm{} }
 
 // unused ends the workers that nobody has used for as long as they may stay.
 func (p *cpus) unused(now time.Time) decided {

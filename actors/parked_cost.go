@@ -68,7 +68,7 @@ func (a *agent) endCostly() {
 	now := map[int]usage{}
 	for _, p := range a.slots {
 		if _, rests := resting[p.status.pid]; rests && p.status.life != nil {
-			memory, cpu := p.status.life.used()
+			memory, cpu := p.status.life.worker.Used()
 			now[p.status.pid] = usage{time.Now(), memory, cpu}
 		}
 	}

@@ -452,7 +452,7 @@ func TestResultsThatEndedUnheardComeTogether(t *testing.T) {
 			}
 		})
 		w.place("c1", on(4))
-		time.Sleep(count * time.Millisecond) // of the test's own clock
+		w.until("all have ended", time.Minute, w.finished(count))
 		synctest.Wait()
 		w.leader.waiters.mu.Lock()
 		remembered := 0

@@ -117,6 +117,7 @@ func (a *agent) describe(now *Assignments) *messages.Report {
 		}
 	}
 	slices.SortFunc(m.Workers, func(x, y *messages.Object) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Id, y.Id)) })
+	m.Workers = slices.CompactFunc(m.Workers, func(x, y *messages.Object) bool { return x.Id == y.Id }) // one that is being taken over
 	return m
 }
 
@@ -190,16 +191,18 @@ func (a *agent) describeNext(r *messages.DeploymentReport, next *messages.Object
 	}
 }
 
+// describeWorker says the same whichever slot has the worker: it may go to another with each call, and each
+// change is an entry of the model's log. The model knows its deployment.
 func (a *agent) describeWorker(d *Assignment, p *post) *messages.Object {
-	name := fmt.Sprintf("%s@%s/%d", d.Processor.Name, a.config.Name(), p.status.key.number)
-	identity := strings.Join([]string{string(a.system.node), a.session, p.pid.Id, fmt.Sprint(p.status.pid)}, "\x00")
+	name := fmt.Sprintf("%s@%s/%d", d.Processor.Name, a.config.Name(), p.status.life.slot)
+	identity := strings.Join([]string{string(a.system.node), a.session, p.status.life.name, fmt.Sprint(p.status.pid)}, "\x00")
 	return &messages.Object{
 		Id:   uuid.NewSHA1(uuid.NameSpaceOID, []byte(identity)).String(),
 		Name: name, Kind: messages.Kind_KIND_WORKER, Owner: d.Processor.Owner,
 		Status: "running", RequestedStatus: "running", Enabled: true,
 		Spec: &messages.Object_Worker{Worker: &messages.Worker{
-			Node: string(a.system.node), Processor: d.Processor.Id, Deployment: d.Deployment.GetId(), Hostname: a.config.Hostname,
-			Process: int32(p.status.pid), Workerdir: p.status.dir, Commit: p.status.job.commit, Slot: int32(p.status.key.number),
+			Node: string(a.system.node), Processor: d.Processor.Id, Hostname: a.config.Hostname,
+			Process: int32(p.status.pid), Workerdir: p.status.dir, Commit: p.status.job.commit, Slot: int32(p.status.life.slot),
 		}},
 	}
 }

@@ -24,6 +24,7 @@ type slot struct {
 	measured   window
 	overrun    *lease // the running call takes too long for others to wait behind it
 	life       *life  // of the worker that was ready last
+	held       *hold  // the same worker, which another slot may have taken over
 	worn       bool   // it has too much memory to go on
 	recalling  uint64 // generation of the worker that is asked for what it has not begun; 0: none
 	settled    bool   // what is with the worker has begun, or is about to
@@ -147,6 +148,8 @@ func (s *slot) Receive(c actor.Context) {
 		s.unlucky(c)
 	case *endWorker:
 		s.endWorker(c)
+	case *workerTaken:
+		s.workerTaken(c)
 	case *grantAgain:
 		s.retry.fired()
 		s.grant(c)
@@ -278,17 +281,25 @@ func (s *slot) hire(c actor.Context) {
 // proves says whether the slot has yet to show that a worker starts with its code.
 func (s *slot) proves() bool { return s.key.number == 0 && !s.job.proven && !s.proven }
 
-// start starts a worker.
+// start starts a worker, unless it can take one over.
 func (s *slot) start(c actor.Context) {
 	s.resting, s.surplus = false, false
+	if s.takeOver(c) {
+		return
+	}
 	s.cpus.started(s.claim)
+	s.report(c, &slotStatus{})
+	s.own(c, s.nextWorker(), nil)
+}
+
+// own makes the owner of the slot's workers, of which the first may be one that was moved here.
+func (s *slot) own(c actor.Context, workers Workers, moved *hold) {
 	// The producer runs in the owner's goroutine when that starts again.
-	system, workers, env, processor, self := s.system, s.nextWorker(), s.job.environment, s.job.name, c.Self()
+	system, env, processor, self, number := s.system, s.job.environment, s.job.name, c.Self(), s.key.number
 	env.Sharing = s.job.sharing()
 	o := func() actor.Actor {
-		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self}
+		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self, number: number, moved: moved}
 	}
-	s.report(c, &slotStatus{})
 	s.owner = c.SpawnPrefix(actor.PropsFromProducer(o, s.system.onPool()), "worker")
 }
 
@@ -322,9 +333,9 @@ func (s *slot) ready(c actor.Context, m *ready) {
 		return
 	}
 	s.generation, s.failures, s.ending, s.proven = m.generation, 0, false, true
-	s.life, s.worn, s.startTakes = m.life, false, max(s.startTakes, m.life.startTook)
-	s.cpus.ready(s.claim, m.pid)
-	s.report(c, &slotStatus{ready: true, pid: m.pid, dir: m.dir, life: m.life})
+	s.held, s.life, s.worn, s.startTakes = m.held, m.held.life, false, max(s.startTakes, m.held.life.startTook)
+	s.cpus.ready(s.claim, m.pid, warm{m.held, s.job})
+	s.report(c, &slotStatus{ready: true, pid: m.pid, dir: m.dir, life: s.life})
 	s.grant(c)
 	s.feed(c)
 	if s.surplus {

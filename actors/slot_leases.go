@@ -72,6 +72,12 @@ func (s *slot) feed(c actor.Context) {
 		}
 		return
 	}
+	if s.fed == 0 && s.needsAnother() {
+		if !s.stopping { // or the calls go back
+			s.dismiss(c)
+		}
+		return
+	}
 	s.refuseTooLarge(c)
 	depth := s.measured.depth()
 	if s.overrun != nil || s.settled && s.fed > 0 {
@@ -114,6 +120,7 @@ func (s *slot) finish(c actor.Context, m *done) {
 	now := time.Now()
 	awaited := now.Sub(s.since)
 	for _, d := range m.some {
+		s.life.shared.note(d)
 		s.finishOne(c, d, awaited)
 	}
 	s.life.calls.Add(int64(len(m.some)))

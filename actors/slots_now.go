@@ -38,7 +38,8 @@ func (a *agent) answerSlots(c actor.Context) {
 	if a.config.Fsync != nil {
 		m.Fsync = a.config.Fsync().Microseconds()
 	}
-	states := a.cpus.look()
+	a.followProcesses(c)
+	states, calls := a.cpus.look(), a.callsByProcess()
 	for key, p := range a.slots {
 		s, ok := states[p.pid.Id]
 		if !ok || p.job == nil || s.State == "" {
@@ -46,8 +47,8 @@ func (a *agent) answerSlots(c actor.Context) {
 		}
 		s.Processor, s.ProcessorId, s.Number, s.Process = p.job.name, p.job.processor, int32(key.number), int32(p.status.pid)
 		if l := p.status.life; l != nil && s.Process != 0 {
-			memory, cpu := l.used()
-			s.Memory, s.Cputime, s.Calls = memory, cpu.Milliseconds(), l.calls.Load()
+			memory, cpu := l.worker.Used()
+			s.Memory, s.Cputime, s.Calls = memory, cpu.Milliseconds(), calls[p.status.pid]
 		}
 		m.Slots = append(m.Slots, s)
 	}

@@ -76,6 +76,8 @@ type Done struct {
 	Output         []byte                 // JSON object that it put into its argument output; nil: none
 	Started, Ended int64                  // microseconds
 	Next           bool                   // the worker runs the attempt behind it now
+	Process        int                    // that ran it, if the worker shares processes; otherwise 0
+	Number         int64                  // with Process: how many calls that has ended, with this one
 }
 
 // Exited says that all processes of the worker are gone. It is the last event.

@@ -425,3 +425,24 @@ async def starts():
 		}
 	}
 }
+
+// TestCallsAreCountedByTheProcessThatRanThem, whichever lane they came through.
+func TestCallsAreCountedByTheProcessThatRanThem(t *testing.T) {
+	all := lanes(t, 2, 2, `
+import os
+async def beside(): return os.getpid()
+def apart(): return os.getpid()
+`)
+	for i, step := range []struct {
+		lane     int
+		function string
+		number   int64
+	}{{0, "beside", 1}, {1, "beside", 2}, {0, "apart", 1}, {0, "apart", 2}, {0, "beside", 3}} {
+		l := all[step.lane]
+		l.send(fmt.Sprint("call ", i), step.function)
+		next[Begun](l)
+		if d := next[*Done](l); strconv.Itoa(d.Process) != string(d.Result) || d.Number != step.number {
+			t.Errorf("call %d ran in process %s; it is said to be number %d of process %d, want number %d", i, d.Result, d.Number, d.Process, step.number)
+		}
+	}
+}

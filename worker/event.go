@@ -55,7 +55,9 @@ type Done struct {
 	Output  []byte                 // JSON object that the function put into its argument output; nil: none
 	Started int64                  // microseconds since 1970, UTC, by the worker's clock
 	Ended   int64
-	Next    bool // the attempt that was sent behind it has begun
+	Next    bool  // the attempt that was sent behind it has begun
+	Process int   // that ran it, if the worker shares processes; otherwise 0
+	Number  int64 // with Process: how many calls that has ended, with this one
 }
 
 // Exited says that the worker is gone: no process of it is left, nor any that

@@ -24,10 +24,11 @@ type Lane struct {
 	sent     uint64 // when it was sent there: a number that rises
 	said     spoken // by it
 	own      *Process
-	starting bool // its own process is
-	apart    int  // of the queue, so many are with that
-	over     bool // it takes no more works
-	ended    bool // Exited was told
+	ownEnded int64 // calls that it has ended
+	starting bool  // its own process is
+	apart    int   // of the queue, so many are with that
+	over     bool  // it takes no more works
+	ended    bool  // Exited was told
 	reason   string
 	untold   []Event
 	telling  bool
@@ -125,9 +126,11 @@ func (l *Lane) heard(some []Event) {
 		case Ready:
 		case *Done:
 			l.apart--
+			l.ownEnded++
+			e.Process, e.Number = l.own.PID(), l.ownEnded
 			l.done(e)
 		case Exited:
-			if l.own = nil; l.on == nil {
+			if l.own, l.ownEnded = nil, 0; l.on == nil {
 				l.end(e)
 			}
 		default:

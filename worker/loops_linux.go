@@ -41,6 +41,7 @@ type loop struct {
 	blocker  *Lane // its call keeps the others waiting
 	worn     bool  // it takes no more calls
 	calls    int64 // that it was given
+	ended    int64 // of them
 	why      *Lane // it was killed for this one's call, which did not end
 }
 
@@ -174,6 +175,8 @@ func (p *loop) heard(some []Event) {
 		case Begun:
 			p.runs[running{e.Call, e.Attempt}].begins(e)
 		case *Done:
+			p.ended++
+			e.Process, e.Number = p.PID(), p.ended
 			p.ends(running{e.Call, e.Attempt}).done(e)
 		case alone:
 			l := p.ends(running{e.of.call, e.of.attempt})

@@ -87,8 +87,8 @@ func (o *Service) weigh(ctx context.Context, workers []*messages.Object) {
 	for i, slots := range o.askSlots(ctx, asked) {
 		clear(taken)
 		for _, s := range slots.Slots {
-			if other := taken[s.Process]; other != nil {
-				s.Calls += other.Calls // of a process that runs the calls of several slots
+			if other := taken[s.Process]; other != nil { // a process that runs the calls of several slots
+				s.Number, s.Calls = other.Number, max(s.Calls, other.Calls)
 				if slices.Index(messages.WorkerStates[:], other.State) < slices.Index(messages.WorkerStates[:], s.State) {
 					s.State = other.State
 				}
@@ -99,6 +99,9 @@ func (o *Service) weigh(ctx context.Context, workers []*messages.Object) {
 			if w := object.GetWorker(); w.GetNode() == asked[i].Id {
 				s := taken[w.Process]
 				w.Memory, w.Cputime, w.Calls, w.State = s.GetMemory(), s.GetCputime(), s.GetCalls(), s.GetState()
+				if s != nil {
+					w.Slot = s.Number // the model knows the one that started it
+				}
 			}
 		}
 	}

@@ -1,0 +1,73 @@
+package actors
+
+import (
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// A worker that shares processes is not the same process all its life: it is ready in one that runs
+// coroutines side by side, and starts its own for other functions.
+
+// followProcesses notes which process each such worker is now.
+func (a *agent) followProcesses(c actor.Context) {
+	for _, p := range a.slots {
+		l := p.status.life
+		if l == nil || p.status.job.alone() {
+			continue
+		}
+		if pid := l.worker.PID(); pid != 0 && pid != p.status.pid {
+			p.status.pid, p.status.dir = pid, l.worker.Dir()
+			a.cpus.became(l, pid)
+			a.report(c)
+		}
+	}
+}
+
+func (n *nodeCPUs) became(l *life, process int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, c := range n.cpus.claims {
+		if c.warm.hold != nil && c.warm.life == l {
+			c.process = process
+		}
+	}
+}
+
+// tally is how many calls the processes had ended when they last ended one for a worker that shares them.
+type tally struct {
+	mu    sync.Mutex
+	calls map[int]int64 // by process
+}
+
+func (t *tally) note(d *Done) {
+	if d.Process == 0 {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.calls == nil {
+		t.calls = map[int]int64{}
+	}
+	t.calls[d.Process] = d.Number
+}
+
+// callsByProcess says how many calls each process of the node's workers has ended.
+func (a *agent) callsByProcess() map[int]int64 {
+	all := map[int]int64{}
+	for _, p := range a.slots {
+		l := p.status.life
+		if l == nil {
+			continue
+		}
+		l.shared.mu.Lock()
+		if l.shared.calls == nil {
+			all[p.status.pid] = max(all[p.status.pid], l.calls.Load())
+		}
+		for process, calls := range l.shared.calls {
+			all[process] = max(all[process], calls)
+		}
+		l.shared.mu.Unlock()
+	}
+	return all
+}
