@@ -34,7 +34,7 @@ func GetCall(view kv.View, id messages.CallID, withArguments bool, now int64) (*
 	if withArguments {
 		rec.Arguments = call.Arguments(view, rec)
 		if rec.Socket == messages.WorkflowSocket {
-			rec.Rerun = workflow.Again(view, rec.Seq)
+			rec.Rerun, rec.Again = workflow.Again(view, rec.Seq)
 		}
 	}
 	return rec.Call, true

@@ -87,11 +87,10 @@ func (x *GetWorkflowRequest) GetSteps() bool {
 // WorkflowInfo is a workflow as its tree.
 type WorkflowInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`     // unset: it was only checked
-	Lines         []string               `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`   // the tree for people
-	Parts         []*PartInfo            `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`   // the tree for programs, in reading order
-	Steps         []*PartInfo            `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"`   // its calls, the oldest first, if they were asked for
-	Reruns        []*PartInfo            `protobuf:"bytes,5,rep,name=reruns,proto3" json:"reruns,omitempty"` // workflows that run it again, the oldest first
+	Call          *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`   // unset: it was only checked
+	Lines         []string               `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"` // the tree for people
+	Parts         []*PartInfo            `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"` // the tree for programs, in reading order
+	Steps         []*PartInfo            `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"` // its calls, the oldest first, if they were asked for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -150,13 +149,6 @@ func (x *WorkflowInfo) GetParts() []*PartInfo {
 func (x *WorkflowInfo) GetSteps() []*PartInfo {
 	if x != nil {
 		return x.Steps
-	}
-	return nil
-}
-
-func (x *WorkflowInfo) GetReruns() []*PartInfo {
-	if x != nil {
-		return x.Reruns
 	}
 	return nil
 }
@@ -2149,6 +2141,7 @@ type CallInfo struct {
 	Path          string                 `protobuf:"bytes,60,opt,name=path,proto3" json:"path,omitempty"`                                // of a step of a workflow: its part; empty: the root, or no step
 	Workflow      string                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                        // the workflow that the function answered with: the call ends as it does
 	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                            // of a workflow: events that it waits for
+	Again         string                 `protobuf:"bytes,68,opt,name=again,proto3" json:"again,omitempty"`                              // of a workflow, with its arguments: id of the latest workflow, or call, that runs it again
 	Progress      *Progress              `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`                        // if it was asked for: what the running function said last; of a workflow, its steps that have ended and are known
 	IsWorkflow    bool                   `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"` // its one argument is a tree (messages/tree)
 	Round         uint32                 `protobuf:"varint,67,opt,name=round,proto3" json:"round,omitempty"`                             // of a workflow that a function answered with, and of its last step: which round of a loop, from 1
@@ -2458,6 +2451,13 @@ func (x *CallInfo) GetAwaits() []*Awaited {
 		return x.Awaits
 	}
 	return nil
+}
+
+func (x *CallInfo) GetAgain() string {
+	if x != nil {
+		return x.Again
+	}
+	return ""
 }
 
 func (x *CallInfo) GetProgress() *Progress {
@@ -10286,13 +10286,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x12GetWorkflowRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
-	"\x05steps\x18\x03 \x01(\bR\x05steps\"\xc8\x01\n" +
+	"\x05steps\x18\x03 \x01(\bR\x05steps\"\x9d\x01\n" +
 	"\fWorkflowInfo\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x14\n" +
 	"\x05lines\x18\x02 \x03(\tR\x05lines\x12'\n" +
 	"\x05parts\x18\x03 \x03(\v2\x11.flow.v1.PartInfoR\x05parts\x12'\n" +
-	"\x05steps\x18\x04 \x03(\v2\x11.flow.v1.PartInfoR\x05steps\x12)\n" +
-	"\x06reruns\x18\x05 \x03(\v2\x11.flow.v1.PartInfoR\x06reruns\"\xe6\x01\n" +
+	"\x05steps\x18\x04 \x03(\v2\x11.flow.v1.PartInfoR\x05steps\"\xe6\x01\n" +
 	"\bPartInfo\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -10456,7 +10455,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rCancelledCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xdf\t\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xf5\t\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -10503,7 +10502,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bcatch_up\x18/ \x01(\bR\acatchUp\x12\x12\n" +
 	"\x04path\x18< \x01(\tR\x04path\x12\x1a\n" +
 	"\bworkflow\x18= \x01(\tR\bworkflow\x12(\n" +
-	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12-\n" +
+	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12\x14\n" +
+	"\x05again\x18D \x01(\tR\x05again\x12-\n" +
 	"\bprogress\x18A \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1f\n" +
 	"\vis_workflow\x18B \x01(\bR\n" +
 	"isWorkflow\x12\x14\n" +
@@ -11386,246 +11386,245 @@ var file_messages_api_proto_depIdxs = []int32{
 	29,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	2,   // 3: flow.v1.WorkflowInfo.reruns:type_name -> flow.v1.PartInfo
-	146, // 4: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
-	5,   // 5: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	147, // 6: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	9,   // 7: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	9,   // 8: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	16,  // 9: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	9,   // 10: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	10,  // 11: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	17,  // 12: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	29,  // 13: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	150, // 14: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	18,  // 15: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	20,  // 16: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	151, // 17: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	29,  // 18: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	9,   // 19: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	28,  // 20: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	150, // 21: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	152, // 22: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	153, // 23: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	154, // 24: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	9,   // 25: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	155, // 26: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	30,  // 27: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	33,  // 28: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	29,  // 29: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	148, // 30: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	38,  // 31: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	150, // 32: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	41,  // 33: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	150, // 34: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	9,   // 35: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	45,  // 36: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	29,  // 37: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	9,   // 38: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	29,  // 39: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	156, // 40: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	157, // 41: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	156, // 42: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	157, // 43: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	157, // 44: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	9,   // 45: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	156, // 46: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	9,   // 47: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	156, // 48: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	156, // 49: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	19,  // 50: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	157, // 51: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	9,   // 52: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	156, // 53: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	9,   // 54: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	158, // 55: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	159, // 56: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	61,  // 57: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	64,  // 58: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	66,  // 59: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	65,  // 60: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	71,  // 61: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	20,  // 62: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	160, // 63: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	156, // 64: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	69,  // 65: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	161, // 66: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	29,  // 67: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	76,  // 68: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	79,  // 69: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	79,  // 70: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	29,  // 71: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	9,   // 72: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	97,  // 73: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	98,  // 74: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	98,  // 75: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	157, // 76: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	162, // 77: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	109, // 78: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	110, // 79: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	115, // 80: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	129, // 81: flow.v1.History.rates:type_name -> flow.v1.Rates
-	118, // 82: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	9,   // 83: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	157, // 84: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	118, // 85: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	121, // 86: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	9,   // 87: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	157, // 88: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	122, // 89: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	127, // 90: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	128, // 91: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	149, // 92: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	132, // 93: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	135, // 94: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	163, // 95: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	139, // 96: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	143, // 97: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	145, // 98: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	160, // 99: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	10,  // 100: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	10,  // 101: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	12,  // 102: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	14,  // 103: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	17,  // 104: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	21,  // 105: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	22,  // 106: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	24,  // 107: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	44,  // 108: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	47,  // 109: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	25,  // 110: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	26,  // 111: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	31,  // 112: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	130, // 113: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	34,  // 114: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	35,  // 115: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	36,  // 116: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	39,  // 117: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	42,  // 118: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	70,  // 119: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	72,  // 120: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	74,  // 121: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	77,  // 122: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	49,  // 123: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	50,  // 124: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	51,  // 125: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	52,  // 126: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	54,  // 127: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	52,  // 128: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	56,  // 129: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	57,  // 130: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	59,  // 131: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	62,  // 132: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	67,  // 133: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	107, // 134: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	111, // 135: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	113, // 136: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	133, // 137: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	136, // 138: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	137, // 139: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	140, // 140: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	142, // 141: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	80,  // 142: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	82,  // 143: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	83,  // 144: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	84,  // 145: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	85,  // 146: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	86,  // 147: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	88,  // 148: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	90,  // 149: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	92,  // 150: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	93,  // 151: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	103, // 152: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	105, // 153: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	99,  // 154: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	101, // 155: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	95,  // 156: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	6,   // 157: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	7,   // 158: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	7,   // 159: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	8,   // 160: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	0,   // 161: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	10,  // 162: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	3,   // 163: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	123, // 164: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	125, // 165: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	116, // 166: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	119, // 167: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	119, // 168: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	29,  // 169: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	11,  // 170: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	13,  // 171: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	15,  // 172: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	18,  // 173: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	29,  // 174: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	23,  // 175: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	29,  // 176: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	46,  // 177: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	48,  // 178: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	29,  // 179: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	27,  // 180: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	32,  // 181: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	131, // 182: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	33,  // 183: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	33,  // 184: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	37,  // 185: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	40,  // 186: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	43,  // 187: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	71,  // 188: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	73,  // 189: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	75,  // 190: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	78,  // 191: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	53,  // 192: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	53,  // 193: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	53,  // 194: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	53,  // 195: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	55,  // 196: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	53,  // 197: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	53,  // 198: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	58,  // 199: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	60,  // 200: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	63,  // 201: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	68,  // 202: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	108, // 203: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	112, // 204: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	114, // 205: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	134, // 206: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	53,  // 207: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	138, // 208: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	141, // 209: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	61,  // 210: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	81,  // 211: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	53,  // 212: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	53,  // 213: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	53,  // 214: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	53,  // 215: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	87,  // 216: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	89,  // 217: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	91,  // 218: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	87,  // 219: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	94,  // 220: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	104, // 221: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	106, // 222: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	100, // 223: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	102, // 224: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	96,  // 225: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	11,  // 226: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	29,  // 227: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	29,  // 228: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	29,  // 229: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	1,   // 230: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	1,   // 231: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	4,   // 232: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	124, // 233: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	126, // 234: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	117, // 235: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	120, // 236: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	120, // 237: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	169, // [169:238] is the sub-list for method output_type
-	100, // [100:169] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	146, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	5,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	147, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	9,   // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	9,   // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	16,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	9,   // 9: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	10,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	17,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	29,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	150, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	18,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	20,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	151, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	29,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	9,   // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	28,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	150, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	152, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	153, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	154, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	9,   // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	155, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	30,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	33,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	29,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	148, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	38,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	150, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	41,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	150, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	9,   // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	45,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	29,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	9,   // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	29,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	156, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	157, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	156, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	157, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	157, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	9,   // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	156, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	9,   // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	156, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	156, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	19,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	157, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	9,   // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	156, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	9,   // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	158, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	159, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	61,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	64,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	66,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	65,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	71,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	20,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	160, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	156, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	69,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	161, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	29,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	76,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	79,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	79,  // 69: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	29,  // 70: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	9,   // 71: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	97,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	98,  // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	98,  // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	157, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	162, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	109, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	110, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	115, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	129, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
+	118, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	9,   // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	157, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	118, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	121, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	9,   // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	157, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	122, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	127, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	128, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	149, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	132, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	135, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	163, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	139, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	143, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	145, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	160, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	10,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	10,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	12,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	14,  // 102: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	17,  // 103: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	21,  // 104: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	22,  // 105: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	24,  // 106: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	44,  // 107: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	47,  // 108: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	25,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	26,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	31,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	130, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	34,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	35,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	36,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	39,  // 116: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	42,  // 117: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	70,  // 118: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	72,  // 119: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	74,  // 120: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	77,  // 121: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	49,  // 122: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	50,  // 123: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	51,  // 124: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	52,  // 125: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	54,  // 126: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	52,  // 127: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	56,  // 128: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	57,  // 129: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	59,  // 130: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	62,  // 131: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	67,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	107, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	111, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	113, // 135: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	133, // 136: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	136, // 137: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	137, // 138: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	140, // 139: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	142, // 140: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	80,  // 141: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	82,  // 142: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	83,  // 143: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	84,  // 144: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	85,  // 145: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	86,  // 146: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	88,  // 147: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	90,  // 148: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	92,  // 149: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	93,  // 150: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	103, // 151: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	105, // 152: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	99,  // 153: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	101, // 154: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	95,  // 155: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	6,   // 156: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	7,   // 157: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	7,   // 158: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	8,   // 159: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	0,   // 160: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	10,  // 161: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	3,   // 162: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	123, // 163: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	125, // 164: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	116, // 165: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	119, // 166: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	119, // 167: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	29,  // 168: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	11,  // 169: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	13,  // 170: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	15,  // 171: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	18,  // 172: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	29,  // 173: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	23,  // 174: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	29,  // 175: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	46,  // 176: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	48,  // 177: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	29,  // 178: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	27,  // 179: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	32,  // 180: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	131, // 181: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	33,  // 182: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	33,  // 183: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	37,  // 184: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	40,  // 185: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	43,  // 186: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	71,  // 187: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	73,  // 188: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	75,  // 189: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	78,  // 190: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	53,  // 191: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	53,  // 192: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	53,  // 193: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	53,  // 194: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	55,  // 195: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	53,  // 196: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	53,  // 197: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	58,  // 198: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	60,  // 199: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	63,  // 200: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	68,  // 201: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	108, // 202: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	112, // 203: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	114, // 204: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	134, // 205: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	53,  // 206: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	138, // 207: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	141, // 208: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	61,  // 209: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	81,  // 210: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	53,  // 211: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	53,  // 212: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	53,  // 213: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	53,  // 214: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	87,  // 215: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	89,  // 216: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	91,  // 217: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	87,  // 218: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	94,  // 219: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	104, // 220: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	106, // 221: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	100, // 222: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	102, // 223: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	96,  // 224: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	11,  // 225: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	29,  // 226: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	29,  // 227: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	29,  // 228: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	1,   // 229: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 230: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	4,   // 231: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	124, // 232: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	126, // 233: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	117, // 234: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	120, // 235: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	120, // 236: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	168, // [168:237] is the sub-list for method output_type
+	99,  // [99:168] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

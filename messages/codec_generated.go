@@ -439,6 +439,9 @@ func appendCall(b []byte, m *Call) []byte {
 	if m.Rerun != nil {
 		b = appendIn(b, 63, m.Rerun, appendRerun)
 	}
+	if len(m.Again) > 0 {
+		b = wire.Element(b, 64, m.Again)
+	}
 	if len(m.Trace) > 0 {
 		b = wire.Element(b, 70, m.Trace)
 	}
@@ -565,6 +568,7 @@ func appendLoop(b []byte, m *Loop) []byte {
 		b = wire.Each(b, 3, m.Sockets)
 	}
 	b = wire.Flag(b, 4, m.Passed)
+	b = wire.Flag(b, 5, m.Saved)
 	return append(b, m.unknownFields...)
 }
 
@@ -782,6 +786,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if m.Round != 0 {
 		b = wire.Number(b, 67, m.Round)
 	}
+	if len(m.Again) > 0 {
+		b = wire.Element(b, 68, m.Again)
+	}
 	if len(m.TraceId) > 0 {
 		b = wire.Element(b, 70, m.TraceId)
 	}
@@ -807,7 +814,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Position == nil || validPosition(m.Position)) &&
 		wire.Valid(m.Parents...) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetTraceId())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -1035,6 +1042,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	}
 	if m.Rerun != nil {
 		b = appendIn(b, 63, m.Rerun, appendRerun)
+	}
+	if len(m.Again) > 0 {
+		b = wire.Element(b, 64, m.Again)
 	}
 	return append(b, m.unknownFields...)
 }
@@ -1421,6 +1431,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			v := new(Rerun)
 			r.byProtobuf(v)
 			m.Rerun = v
+		case 64<<3 | text:
+			m.Again = r.bytes()
 		case 70<<3 | text:
 			m.Trace = r.bytes()
 		default:
@@ -1689,6 +1701,8 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.IsWorkflow = r.varint() != 0
 		case 67<<3 | number:
 			m.Round = uint32(r.varint())
+		case 68<<3 | text:
+			m.Again = r.string()
 		case 70<<3 | text:
 			m.TraceId = r.string()
 		default:

@@ -758,6 +758,7 @@ type Call struct {
 	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                       // the workflow that the function answered with: the call ends as it does
 	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                           // of a workflow: events that it waits for; filled in when asked for
 	Rerun         *Rerun                 `protobuf:"bytes,63,opt,name=rerun,proto3" json:"rerun,omitempty"`                             // of a workflow that runs another one again: filled in when asked for with its arguments
+	Again         []byte                 `protobuf:"bytes,64,opt,name=again,proto3" json:"again,omitempty"`                             // of a workflow: what runs it again; filled in likewise
 	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                             // where it stands in a trace that came from outside (messages/trace.go); none: its run is its trace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1136,6 +1137,13 @@ func (x *Call) GetRerun() *Rerun {
 	return nil
 }
 
+func (x *Call) GetAgain() []byte {
+	if x != nil {
+		return x.Again
+	}
+	return nil
+}
+
 func (x *Call) GetTrace() []byte {
 	if x != nil {
 		return x.Trace
@@ -1275,6 +1283,7 @@ type Loop struct {
 	Round         uint32                 `protobuf:"varint,2,opt,name=round,proto3" json:"round,omitempty"`    // from 1
 	Sockets       []string               `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // of the calls that wait for that same result: their plugs fire then
 	Passed        bool                   `protobuf:"varint,4,opt,name=passed,proto3" json:"passed,omitempty"`  // this workflow or step has finished with null: the next round took its place
+	Saved         bool                   `protobuf:"varint,5,opt,name=saved,proto3" json:"saved,omitempty"`    // this round is a saved workflow: it keeps its place, unless one of sockets comes again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1333,6 +1342,13 @@ func (x *Loop) GetSockets() []string {
 func (x *Loop) GetPassed() bool {
 	if x != nil {
 		return x.Passed
+	}
+	return false
+}
+
+func (x *Loop) GetSaved() bool {
+	if x != nil {
+		return x.Saved
 	}
 	return false
 }
@@ -2839,6 +2855,7 @@ type StartWorkflow struct {
 	Rerun         *Rerun                 `protobuf:"bytes,5,opt,name=rerun,proto3" json:"rerun,omitempty"`                     // unset: all of it runs
 	Pinned        uint64                 `protobuf:"varint,6,opt,name=pinned,proto3" json:"pinned,omitempty"`                  // index of the model's log as of which it was read: its steps run the code that served then; 0: today's
 	Packed        []byte                 `protobuf:"bytes,7,opt,name=packed,proto3" json:"packed,omitempty"`                   // in place of parts that fit no command: reference of a large value, which is protobuf Parts
+	Once          bool                   `protobuf:"varint,8,opt,name=once,proto3" json:"once,omitempty"`                      // of a rerun: it is refused if the old one was run again before
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2920,6 +2937,13 @@ func (x *StartWorkflow) GetPacked() []byte {
 		return x.Packed
 	}
 	return nil
+}
+
+func (x *StartWorkflow) GetOnce() bool {
+	if x != nil {
+		return x.Once
+	}
+	return false
 }
 
 // Rerun says what a workflow takes over from one that has ended, of the same tree.
@@ -8429,7 +8453,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xcf\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe5\n" +
 	"\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
@@ -8489,6 +8513,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bworkflow\x18= \x01(\fR\bworkflow\x12(\n" +
 	"\x06awaits\x18> \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12$\n" +
 	"\x05rerun\x18? \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x14\n" +
+	"\x05again\x18@ \x01(\fR\x05again\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\"\xaa\x02\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
@@ -8502,12 +8527,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04loop\x18\t \x01(\v2\r.flow.v1.LoopR\x04loop\x12\x14\n" +
 	"\x05trail\x18\n" +
 	" \x01(\fR\x05trail\x12\x1a\n" +
-	"\banswered\x18\v \x01(\fR\banswered\"b\n" +
+	"\banswered\x18\v \x01(\fR\banswered\"x\n" +
 	"\x04Loop\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x18\n" +
 	"\asockets\x18\x03 \x03(\tR\asockets\x12\x16\n" +
-	"\x06passed\x18\x04 \x01(\bR\x06passed\"\xb7\x01\n" +
+	"\x06passed\x18\x04 \x01(\bR\x06passed\x12\x14\n" +
+	"\x05saved\x18\x05 \x01(\bR\x05saved\"\xb7\x01\n" +
 	"\n" +
 	"StepPolicy\x12\x1d\n" +
 	"\aretries\x18\x01 \x01(\rH\x00R\aretries\x88\x01\x01\x12#\n" +
@@ -8659,7 +8685,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x11 \x01(\x03R\x04time\x12\x14\n" +
 	"\x05event\x18\x12 \x01(\tR\x05event\x12\x14\n" +
 	"\x05gives\x18\x13 \x01(\tR\x05gives\x12+\n" +
-	"\x06policy\x18\x14 \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\"\xed\x01\n" +
+	"\x06policy\x18\x14 \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\"\x81\x02\n" +
 	"\rStartWorkflow\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +
@@ -8667,7 +8693,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bon_error\x18\x04 \x01(\rR\aonError\x12$\n" +
 	"\x05rerun\x18\x05 \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x16\n" +
 	"\x06pinned\x18\x06 \x01(\x04R\x06pinned\x12\x16\n" +
-	"\x06packed\x18\a \x01(\fR\x06packed:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"}\n" +
+	"\x06packed\x18\a \x01(\fR\x06packed\x12\x12\n" +
+	"\x04once\x18\b \x01(\bR\x04once:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"}\n" +
 	"\x05Rerun\x12\x0e\n" +
 	"\x02of\x18\x01 \x01(\fR\x02of\x12\"\n" +
 	"\x04from\x18\x02 \x03(\v2\x0e.flow.v1.PlaceR\x04from\x12\x19\n" +

@@ -48,6 +48,8 @@ package messages
 //	8  events: the failure of an event that nobody answered in time names it
 //	   inner reruns: a workflow that a step of a rerun answers with takes over what had finished of the same answer
 //	   unbegun: a rerun from a part behind the failure runs the steps in between
+//	   once: a workflow keeps what runs it again, and its rest is done once
+//	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
 const FeatureLevel = 8
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
@@ -182,3 +184,10 @@ const LevelInnerReruns = 8
 
 // LevelUnbegun is the level from which on a rerun from a part behind the failure runs the steps in between.
 const LevelUnbegun = 8
+
+// LevelOnce is the level from which on a workflow keeps what runs it again, and its rest is done once.
+const LevelOnce = 8
+
+// LevelNested is the level from which on a saved workflow keeps its place when its last step answers with another, and
+// the failure of such a workflow has the path of its step.
+const LevelNested = 8

@@ -25,7 +25,7 @@ func (c *Call) Weight() int {
 		len(c.Plug) + len(c.RoutingKey) + len(c.Content) + len(c.Result) + len(c.Log) + len(c.Output) +
 		len(c.Error.GetType()) + len(c.Error.GetMessage()) + len(c.Error.GetTraceback()) + len(c.Error.GetPath()) + len(c.Error.GetCall()) + len(c.GetStep().GetPath()) +
 		c.Arguments.Inline() + field*(len(c.Arguments.GetPositional())+3*len(c.Arguments.GetNamed())) +
-		(len(CallID{})+field)*(len(c.Parents)+len(c.Arrivals)) + len(c.Workflow) + len(c.Trace)
+		(len(CallID{})+field)*(len(c.Parents)+len(c.Arrivals)) + len(c.Workflow) + len(c.Again) + len(c.Trace)
 	if policy := c.GetStep().GetPolicy(); policy != nil { // few have one
 		n += field + proto.Size(policy)
 	}

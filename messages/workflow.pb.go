@@ -85,6 +85,7 @@ type WorkflowState struct {
 	Old           uint64                 `protobuf:"varint,12,opt,name=old,proto3" json:"old,omitempty"`                       // place of the workflow that it takes over from; 0: none
 	Pinned        uint64                 `protobuf:"varint,14,opt,name=pinned,proto3" json:"pinned,omitempty"`                 // as in StartWorkflow
 	Keeps         bool                   `protobuf:"varint,13,opt,name=keeps,proto3" json:"keeps,omitempty"`                   // something of it was ever open that has keys of its own: lists, alarms, what is held back
+	Again         []byte                 `protobuf:"bytes,15,opt,name=again,proto3" json:"again,omitempty"`                    // id of the latest workflow, or call, that runs it again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -215,6 +216,13 @@ func (x *WorkflowState) GetKeeps() bool {
 		return x.Keeps
 	}
 	return false
+}
+
+func (x *WorkflowState) GetAgain() []byte {
+	if x != nil {
+		return x.Again
+	}
+	return nil
 }
 
 // Alarm is when a part's time is over.
@@ -678,7 +686,7 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\n" +
 	"\x17messages/workflow.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\",\n" +
 	"\x05Parts\x12#\n" +
-	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xd0\x02\n" +
+	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xe6\x02\n" +
 	"\rWorkflowState\x12\x12\n" +
 	"\x04tree\x18\x01 \x01(\x04R\x04tree\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\rR\x04root\x12\x12\n" +
@@ -694,7 +702,8 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\x05rerun\x18\v \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x10\n" +
 	"\x03old\x18\f \x01(\x04R\x03old\x12\x16\n" +
 	"\x06pinned\x18\x0e \x01(\x04R\x06pinned\x12\x14\n" +
-	"\x05keeps\x18\r \x01(\bR\x05keeps\"E\n" +
+	"\x05keeps\x18\r \x01(\bR\x05keeps\x12\x14\n" +
+	"\x05again\x18\x0f \x01(\fR\x05again\"E\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06rested\x18\x02 \x01(\x03R\x06rested\x12\x14\n" +

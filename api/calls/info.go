@@ -20,7 +20,7 @@ func Info(c *messages.Call) *messages.CallInfo {
 		info.State = "running" // it waits for nothing but its steps, or those of the workflow that its function answered with
 	}
 	info.IsWorkflow = c.Socket == messages.WorkflowSocket
-	info.Workflow, info.Awaits = IDText(c.Workflow), c.Awaits
+	info.Workflow, info.Awaits, info.Again = IDText(c.Workflow), c.Awaits, IDText(c.Again)
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost

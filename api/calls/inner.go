@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
@@ -18,17 +17,23 @@ type InnerEvent struct {
 	OwnPath           string // in that one's tree
 }
 
-// InnerEvents gives those of a call, of the first page of waiting workflows in its run that the caller may see.
-func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo) (events []InnerEvent, err error) {
+// InnerEvents gives those of a call, of the first page of waiting workflows in its run that a sight shows; nil: all.
+func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
 		return nil, nil
 	}
-	waiting, err := s.ListCalls(ctx, connect.NewRequest(&messages.ListCallsRequest{Tracking: call.Tracking, Awaiting: true, Ascend: true, Rows: messages.MaxPageRows}))
+	groups, err := s.reads.Partitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Tracking: call.Tracking, Awaiting: true, Ascend: true, Sight: sight}
+	waiting, err := newMerge(s.cluster, query, groups, nil, nil).take(ctx, messages.MaxPageRows, false)
 	if err != nil {
 		return nil, err
 	}
 	known := map[string]*messages.CallInfo{}
-	for _, w := range waiting.Msg.Calls {
+	for _, found := range waiting {
+		w := Info(found)
 		way, within, err := s.wayTo(ctx, call.Id, w, known)
 		if err != nil {
 			return nil, err
@@ -45,10 +50,13 @@ func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo) (eve
 	return events, nil
 }
 
+// IsWithin says that a call is a step or a member of its flowparent, or the workflow that this has answered with. What a
+// plug or a function has sent may have a flowparent too, but another parent.
+func IsWithin(c *messages.CallInfo) bool { return c.Flowparent != "" && c.Flowparent == c.Parent }
+
 // wayTo gives the path by which a call waits for another one, if it does. known has the calls that were read for it.
 func (s *Service) wayTo(ctx context.Context, outer string, c *messages.CallInfo, known map[string]*messages.CallInfo) (path string, within bool, err error) {
-	// What a plug or a function has sent may have a flowparent too, but another parent.
-	for c.Flowparent != "" && c.Flowparent == c.Parent {
+	for IsWithin(c) {
 		if c.Workflow != "" {
 			path = strings.Trim(c.Path+"."+path, ".")
 		}
@@ -71,7 +79,11 @@ func (s *Service) wayTo(ctx context.Context, outer string, c *messages.CallInfo,
 
 // withInner adds to the events that a call waits for those that are further in.
 func (s *Service) withInner(ctx context.Context, call *messages.CallInfo) error {
-	inner, err := s.InnerEvents(ctx, call)
+	sight, err := s.guard.Sight(ctx)
+	if err != nil {
+		return err
+	}
+	inner, err := s.InnerEvents(ctx, call, sight)
 	for _, e := range inner {
 		call.Awaits = append(call.Awaits, e.Awaited)
 	}

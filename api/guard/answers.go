@@ -2,6 +2,7 @@ package guard
 
 import (
 	"context"
+	"errors"
 	"math"
 	"strings"
 
@@ -42,8 +43,11 @@ func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages
 	rule, _ := access.Of("/flow.v1.Tasks/Run")
 	for _, who := range both {
 		for _, need := range rule.Needs(workflow) {
-			if err == nil {
-				err = g.has(ctx, who, need)
+			if err != nil {
+				return err
+			}
+			if err = g.has(ctx, who, need); errors.Is(err, messages.NotFound) { // which one is not for them to know
+				return messages.Errorf(messages.Denied, "answer", "", "%s needs RUN_TASK on each socket in it, and lacks it on one, or one is not there", who.Name)
 			}
 		}
 	}

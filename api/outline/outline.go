@@ -41,9 +41,8 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 	} else {
 		return nil, &tree.Error{Path: path, Reason: "there is no such part, or it is a member that has not begun"}
 	}
-	for _, again := range r.Reruns {
-		d.line(fmt.Sprintf("run again as workflow %s: %s", again.Id, again.State))
-		d.info.Reruns = append(d.info.Reruns, &messages.PartInfo{Call: again.Id, State: again.State})
+	if r.call.Again != "" {
+		d.line("it was run again: flowcli workflow show " + r.call.Again)
 	}
 	if r.CutAt > 0 {
 		d.line(fmt.Sprintf("only the first %d calls of its run are counted", r.CutAt))

@@ -28,13 +28,12 @@ const (
 
 // Run is a workflow with the calls that it has made.
 type Run struct {
-	ToCome  map[string]uint32    // members that open lists have yet to begin, by path; a sleep that is under way has 0
-	Live    bool                 // ToCome is known, and the workflow has not ended
-	Again   bool                 // it is a rerun
-	Skipped map[string]bool      // paths of the parts that the rerun leaves out
-	Reruns  []*messages.CallInfo // workflows that run it again
-	CutAt   int                  // only so many calls were read; 0: all were
-	Counted int                  // calls that were added, without those of past rounds of loops
+	ToCome  map[string]uint32 // members that open lists have yet to begin, by path; a sleep that is under way has 0
+	Live    bool              // ToCome is known, and the workflow has not ended
+	Again   bool              // it is a rerun
+	Skipped map[string]bool   // paths of the parts that the rerun leaves out
+	CutAt   int               // only so many calls were read; 0: all were
+	Counted int               // calls that were added, without those of past rounds of loops
 
 	call    *messages.CallInfo
 	all     []*step

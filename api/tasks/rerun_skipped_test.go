@@ -91,11 +91,11 @@ func TestTheRestOfAWorkflowIsDoneOnce(t *testing.T) {
 		_, err := s.steers.Rerun(s.t.Context(), connect.NewRequest(&messages.RerunRequest{Id: first}))
 		return err
 	}
-	s.refused(again(), "run again as workflow "+second+" (running)")
+	s.refused(again(), "run again as "+second)
 	s.must(s.answer(second, "a", true))
-	s.refused(again(), "flowcli workflow rerun "+second)
+	s.refused(again(), "flowcli rerun "+second)
 	info, err := s.steers.Get(t.Context(), connect.NewRequest(&messages.GetWorkflowRequest{Id: first}))
-	if err != nil || info.Msg.Lines[len(info.Msg.Lines)-1] != "run again as workflow "+second+": failed" {
+	if err != nil || info.Msg.Lines[len(info.Msg.Lines)-1] != "it was run again: flowcli workflow show "+second {
 		t.Errorf("it is shown as %v, %v", info, err)
 	}
 	s.rerun(&messages.RerunRequest{Id: first, From: "root"}) // who names a part may have it

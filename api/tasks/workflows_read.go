@@ -85,9 +85,6 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	if err := w.readRerun(ctx, run, call, root); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, m.Id)
 	}
-	if run.Reruns, err = w.rerunsOf(ctx, call); err != nil {
-		return nil, err
-	}
 	info, err := run.Outline(root, m.Path)
 	if err != nil {
 		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` has the paths", m.Id)

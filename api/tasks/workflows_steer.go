@@ -134,7 +134,8 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	home, c := id.Partition(), start.Call
 	c.Id, c.Owner, c.Priority, c.Tracking, c.Parent = messages.NewCallID(key, home, 0).Bytes(), owner, old.Priority, old.Tracking, id.Bytes()
 	if m.From == "" && m.Data == nil {
-		if err := w.refuseSecond(bounded, op, subject, old, messages.CallIDFrom(c.Id)); err != nil {
+		start.Once = w.cluster.Level() >= messages.LevelOnce
+		if err := w.refuseInner(bounded, op, subject, old); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
 	}

@@ -93,7 +93,8 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		if saved {
 			text, err = c.savedTree(cmd.Context(), args[0])
 			if errors.Is(err, messages.NotFound) {
-				return withFileMeant(messages.Errorf(messages.NotFound, "run workflow", args[0], "it is neither a file nor a saved workflow").WithHint("flowcli workflow ls --saved"), args[0])
+				return withFileMeant(messages.Errorf(messages.NotFound, "run workflow", args[0], "it is neither a file nor a saved workflow").
+					WithHint("flowcli workflow ls --saved; flowcli run %s starts one that you may run and not read", args[0]), args[0])
 			}
 		}
 		if err != nil {

@@ -50,6 +50,9 @@ func (ctx *Context) whyEnded(rec *call.Record) *messages.Failure {
 		f = &messages.Failure{Type: rec.Error.Type, Message: rec.Error.Message, Traceback: rec.Error.Traceback, Bases: rec.Error.Bases,
 			Path: rec.Error.Path, Call: rec.Error.Call, Args: rec.Error.Args, Node: rec.Error.Node, Commit: rec.Error.Commit, Attempt: rec.Error.Attempt}
 	}
+	if len(rec.Workflow) > 0 && ctx.Partition.Level >= messages.LevelNested {
+		f.Path = rec.Step.Path // and not one of the tree that it answered with
+	}
 	itself := rec.Socket != messages.WorkflowSocket || rec.Error == nil && ctx.Partition.Level >= messages.LevelMembers
 	if f.Call == "" && itself {
 		f.Path, f.Call = rec.Step.Path, rec.ID().String()

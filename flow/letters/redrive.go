@@ -68,6 +68,7 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages
 	rec := calls.Accept(ctx, k, again, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
 		Tracking: l.Call.Tracking, Parent: l.Call.Id, Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Trace: messages.Follows(l.Call.Trace)}, size)
 	rec.Events[0].Note = "sent again, in the place of call " + id.String()
+	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
 	calls.Wait(ctx, k, rec)
 	return apply.Enqueued(again, rec.State, false), nil
 }

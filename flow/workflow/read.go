@@ -28,12 +28,14 @@ func Places(view kv.View) (places []uint64) {
 	return places
 }
 
-// Again says what a workflow runs again, from where and with which value; nil: it is the first.
-func Again(view kv.View, place uint64) *messages.Rerun {
+// Again says what a workflow runs again, from where and with which value; nil: it is the first. by is what
+// runs this one again.
+func Again(view kv.View, place uint64) (of *messages.Rerun, by []byte) {
 	if !Known(view, place) {
-		return nil // it has been dropped
+		return nil, nil // it has been dropped
 	}
-	return Load(view, place).Rerun
+	s := Load(view, place)
+	return s.Rerun, s.Again
 }
 
 // PartOf gives a part of a workflow's tree by its number.

@@ -156,3 +156,10 @@ func Takes(tx kv.Tx, values Values, place, old uint64, r *messages.Rerun) {
 	values.Name(messages.References(r.Input))
 	put(tx, stateKey(place), s)
 }
+
+// RunsAgain notes what runs the workflow at a place again.
+func RunsAgain(tx kv.Tx, place uint64, by []byte) {
+	s := Load(tx, place)
+	s.Again = by
+	put(tx, stateKey(place), s)
+}

@@ -45,5 +45,32 @@ func takeOverRound(ctx *apply.Context, head, round *call.Record, given *messages
 	}
 	if proto.Equal(call.Arguments(ctx.Tx, call.At(ctx.Tx, place)), given) {
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, round.Seq, place.Seq, &messages.Rerun{Of: id.Bytes()})
+		RunsAgain(ctx, id.Bytes(), round.Id)
 	}
+}
+
+// RunsAgain notes of a workflow, if it is kept, which other workflow or call runs it again.
+func RunsAgain(ctx *apply.Context, old, by []byte) {
+	if len(old) == 0 || ctx.Partition.Level < messages.LevelOnce {
+		return
+	}
+	if place, ok := call.Find(ctx.Tx, messages.CallIDFrom(old)); ok && workflow.Known(ctx.Tx, place.Seq) {
+		workflow.RunsAgain(ctx.Tx, place.Seq, by)
+	}
+}
+
+// twice refuses to do the rest of a workflow that another one has done, or does: a rerun takes over from the one that
+// it names, and from no other.
+func twice(ctx *apply.Context, m *messages.StartWorkflow, old *messages.WorkflowState) *messages.Error {
+	if !m.Once || len(old.Again) == 0 {
+		return nil
+	}
+	by := messages.CallIDFrom(old.Again)
+	refusal := messages.Errorf(messages.Conflict, op, "workflow "+messages.CallIDFrom(m.Rerun.Of).String(), "it was run again as %s, whose work would be done twice", by)
+	if place, ok := call.Find(ctx.Tx, by); ok {
+		if state := call.At(ctx.Tx, place).State; state == messages.CallState_FAILED || state == messages.CallState_CANCELLED {
+			return refusal.WithHint("that has not finished either, so go on from there: flowcli rerun %s", by)
+		}
+	}
+	return refusal.WithHint("flowcli task result %s gives its result; to do work again, name the part to begin with: --from of flowcli, from of the API; root is all of it", by)
 }

@@ -94,3 +94,24 @@ func TestARerunFromBehindTheFailureRunsWhatLiesBetween(t *testing.T) {
 		t.Errorf("%v run", got)
 	}
 }
+
+func TestTheRestOfAnAnswerIsDoneOnce(t *testing.T) {
+	const tree = `{"map":"fail","over":[8]}`
+	p := &planner{WorldAt(t, messages.LevelOnce), map[string]string{`"call"`: tree}, []string{"8"}}
+	p.run(p.Send("emit_one", "call"))
+	p.broken = nil
+	p.run(Starts(p.Do(&messages.RedriveDead{Ids: [][]byte{ID("call").Bytes()}})))
+	m := WorkflowOf(t, "second", tree, "")
+	m.Rerun, m.Once = &messages.Rerun{Of: p.Get("call").Workflow}, true
+	p.Refuse(messages.Conflict, "would be done twice", m)
+}
+
+func TestTheFailureOfAnAnswerHasThePathOfItsStep(t *testing.T) {
+	for level, want := range map[uint32]string{messages.LevelNested - 1: "0", messages.LevelNested: "1"} {
+		p := &planner{WorldAt(t, level), map[string]string{"1": `{"map":"fail","over":[8]}`}, []string{"8"}}
+		p.run(Starts(p.Do(WorkflowOf(t, "first", `{"pipeline":["do_this","emit_one"]}`, "1"))))
+		if got := p.Ended("first").Error; got.Path != want {
+			t.Errorf("at level %d it fails with %v", level, got)
+		}
+	}
+}

@@ -29,7 +29,8 @@ func loopOf(ctx *apply.Context, rec *call.Record) *messages.Loop {
 	if ctx.Partition.Level < messages.LevelLoops {
 		return nil
 	}
-	return &messages.Loop{Call: rec.Id, Round: 1, Sockets: append(slices.Clone(rec.Step.GetLoop().GetSockets()), rec.Socket)}
+	saved := ctx.Partition.Level >= messages.LevelNested && ctx.Processor(ctx.MustSocket(rec.Socket).Config.Processor).Config.GetBuiltinEcho()
+	return &messages.Loop{Call: rec.Id, Round: 1, Sockets: append(slices.Clone(rec.Step.GetLoop().GetSockets()), rec.Socket), Saved: saved}
 }
 
 // asRound gives the message that makes a call's answer the next round of its loop; nil: the call has
@@ -39,8 +40,8 @@ func asRound(ctx *apply.Context, rec *call.Record, given, m *messages.StartWorkf
 	if loop == nil || ctx.Partition.Level < messages.LevelLoops || !rec.Answered() {
 		return nil
 	}
-	if len(ctx.MustSocket(rec.Socket).Config.Plugs) > 0 && !slices.Contains(loop.Sockets, rec.Socket) {
-		return nil // its plugs want the result
+	if (loop.Saved || len(ctx.MustSocket(rec.Socket).Config.Plugs) > 0) && !slices.Contains(loop.Sockets, rec.Socket) {
+		return nil // people look at a saved tree, and run it again from any part; plugs want the result
 	}
 	round := &messages.EndedStep{Step: proto.CloneOf(rec.Step), Call: rec.Id, State: messages.CallState_FINISHED, Next: given}
 	for _, r := range slices.Concat(messages.References(given.Packed), m.GetCall().GetArguments().References(), workflow.References(m.Parts)) {

@@ -47,6 +47,7 @@ func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *mes
 	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
 	if old != 0 {
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old, m.Rerun)
+		RunsAgain(ctx, m.Rerun.Of, rec.Id)
 	}
 	start(ctx, rec, inputOf(c))
 	return apply.Enqueued(id, messages.CallState_RUNNING, false), nil
@@ -76,6 +77,9 @@ func before(ctx *apply.Context, m *messages.StartWorkflow) (uint64, *messages.Er
 	}
 	if !workflow.Load(ctx.Tx, place.Seq).Over {
 		return 0, messages.Errorf(messages.Conflict, op, "workflow "+old.String(), "it has not ended").WithHint("`flowcli workflow cancel` ends it")
+	}
+	if refusal := twice(ctx, m, workflow.Load(ctx.Tx, place.Seq)); refusal != nil {
+		return 0, refusal
 	}
 	return place.Seq, lost(ctx, m, call.At(ctx.Tx, place))
 }
@@ -136,6 +140,7 @@ func Again(ctx *apply.Context, old *call.Record, c *messages.Enqueue, whole bool
 	if !whole {
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old.Seq, &messages.Rerun{Of: old.Id})
 	}
+	RunsAgain(ctx, old.Id, rec.Id)
 	start(ctx, rec, inputOf(c))
 	return true
 }

@@ -124,6 +124,10 @@ class Local(_wire.Here):
             return self._workflow(text, _NOTHING)
         except Refused as refusal:
             raise _Failed("bad_workflow", str(refusal), path) from None
+        except _Failed as failed:
+            if path or self._run.get()["flowparent"]:  # it is a step, and paths are those of its workflow
+                failed.failure["path"] = path
+            raise
 
     def _part(self, part: Any, path: str, given: Any) -> Any:
         part = {"run": part} if isinstance(part, str) else part

@@ -101,6 +101,11 @@ class Trees(unittest.TestCase):
             self.assertEqual(add.map([(1, 2), (3, 4)]).options(spread=True).run(), [3, 7])
         self.assertEqual(ran, [])
 
+    def test_the_failure_of_an_answer_has_the_path_of_its_step(self):
+        with testing.local({**FUNCTIONS, "answers": lambda _: Socket("fail").map(["a"])}):
+            self.assertEqual(pipeline([Socket("emit_one"), Socket("answers")]).submit(1).exception().path, "1")
+            self.assertEqual(Socket("answers").submit(1).exception().path, "0")
+
     def test_a_patched_function_is_the_one_that_runs(self):
         emit = Socket(sample.emit_one)
         for stand_in in (mock.Mock(return_value="x"), lambda _: "x"):

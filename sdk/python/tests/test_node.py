@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -308,6 +309,24 @@ class Node(unittest.TestCase):
         save("store.price")
         with self.assertWarnsRegex(UserWarning, "another one is saved as within"):
             alone.rerun()
+
+    def test_a_saved_workflow_keeps_its_place_and_is_answered_by_its_id(self):
+        def flowcli(*args, env=None, input=None):
+            return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=False, capture_output=True)
+
+        for name, parts in (("below", [{"event": "signed"}, SAMPLE + "fail"]), ("above", ["store.price", {"run": "below", "input": False, "args": ["no"]}])):
+            self.assertEqual(flowcli("workflow", "save", "-", input=json.dumps({"name": name, "pipeline": parts})).returncode, 0)
+        flowcli("add", "user", "-n", "ann")
+        flowcli("add", "privilege", "-u", "ann", "-n", "RUN_TASK", "--on", "event:signed")
+        ann = {**os.environ, "FLOW_TOKEN": flowcli("token", "add", "-u", "ann").stdout.strip()}
+        sent = Socket("above").submit("pen")
+        sent.wait_for("signed", 60)
+        self.assertRaisesRegex(ValueError, "not what it waits for: signed at 1.0", sent.answer, "singed")
+        self.assertNotIn("signed", flowcli("workflow", "answer", sent.id, "other", env=ann).stderr)
+        self.assertIn("has its answer", flowcli("workflow", "answer", sent.id, "signed", env=ann).stderr)
+        self.assertEqual(sent.exception(60).path, "1")
+        inner = re.search(r"1 +below +failed.*workflow show ([0-9a-f-]+)", sent.tree()).group(1)
+        self.assertRaisesRegex(ValueError, f"workflow rerun {sent.id} runs the rest of both", Result(inner).rerun)
 
     def test_a_call_that_failed_is_run_again(self):
         sent = sample("fail").submit("because")

@@ -130,6 +130,7 @@ export interface CallInfo {
   path?: string;
   workflow?: string;
   awaits?: Awaited[];
+  again?: string;
   progress?: Progress;
   isWorkflow?: boolean;
   round?: number;
@@ -1480,7 +1481,6 @@ export interface WorkflowInfo {
   lines?: string[];
   parts?: PartInfo[];
   steps?: PartInfo[];
-  reruns?: PartInfo[];
 }
 
 export interface PartInfo {

@@ -36,11 +36,11 @@ export function Tree({ call }: { call: CallInfo }) {
         const total = Number(data.total ?? 0);
         return (
           <>
-            {told.data?.reruns?.map((again) => (
-              <p key={again.call}>
-                Run again as <CallLink id={again.call} /> <State of={again.state} />
+            {call.again && (
+              <p>
+                Run again as <CallLink id={call.again} />
               </p>
-            ))}
+            )}
             {total > most + 1 && <p className="muted">{total.toLocaleString()} steps and more have begun. Shown are the first {most.toLocaleString()}, what is under way, and what failed.</p>}
             <Parts call={call} root={root} outline={outlineOf(told.data?.parts ?? [])} steps={stepsOf(call.id ?? "", [...all.values()].sort((a, b) => millis(a.received) - millis(b.received)))} />
           </>
