@@ -154,3 +154,16 @@ func TestAnOutlineTellsOfSkipsSleepsAndOnError(t *testing.T) {
 	shows(s.rerun(&messages.RerunRequest{Id: first}), "map  1 taken over")
 	shows(s.rerun(&messages.RerunRequest{Id: first, From: "2", Data: apitest.Data(`7`)}), "map  skipped", "event a  skipped", "sleep 1h  sleeping")
 }
+
+func TestAValueThatNoPartWouldGetIsRefused(t *testing.T) {
+	s := newSteering(t)
+	first := s.submit(`{"pipeline": [{"sleep": 0}, {"run": "sample.do_something", "input": false, "args": [1]}, {"map": "sample.do_something", "over": [1]}, {"event": "a"}]}`)
+	_, err := s.Tasks.CancelCall(t.Context(), connect.NewRequest(&messages.CancelCallRequest{Id: first}))
+	s.must(err)
+	for from, taken := range map[string]bool{"root": false, "1": false, "2": false, "2.0": true, "3": true} {
+		_, err := s.steers.Rerun(t.Context(), connect.NewRequest(&messages.RerunRequest{Id: first, From: from, Data: apitest.Data(`7`)}))
+		if (err == nil) != taken || err != nil && !strings.Contains(err.Error(), "would not get the value") {
+			t.Errorf("from %s: %v", from, err)
+		}
+	}
+}
