@@ -3,6 +3,8 @@ package client
 import (
 	"cmp"
 	"context"
+	"slices"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -46,12 +48,22 @@ func startingWith(options []StartOption) (s starting) {
 }
 
 // Get runs a workflow, waits for its end, and decodes its result. One that failed gives a *CallError,
-// whose Call has the Error of the part that did, with its Path. Other errors are those of Call.
+// whose Call has the Error of the part that did, with its Path. Other errors are those of Call. given
+// is the value that comes in, and the options of Start.
 func Get[T any](ctx context.Context, c *Client, root *tree.Part, given ...any) (result T, err error) {
-	m, err := Workflow(root, given...)
+	var with starting
+	for _, one := range given {
+		if option, ok := one.(StartOption); ok {
+			option(&with)
+		} else {
+			with.given = append(with.given, one)
+		}
+	}
+	m, err := Workflow(root, with.given...)
 	if err != nil {
 		return result, err
 	}
+	m.Id = with.key
 	call, err := c.Call(ctx, m)
 	if err != nil {
 		return result, err
@@ -121,7 +133,27 @@ func (s *Started) Resume(ctx context.Context) error {
 	return err
 }
 
-// Answer answers an event that it waits for.
+// WaitFor waits until it has come to an event: before that it takes no answer. If it ends first, that is a Conflict.
+func (s *Started) WaitFor(ctx context.Context, event string) error {
+	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		call, err := s.State(ctx)
+		switch {
+		case err != nil:
+			return err
+		case slices.ContainsFunc(call.Awaits, func(e *messages.Awaited) bool { return e.Event == event }):
+			return nil
+		case call.Finished != 0:
+			return messages.Errorf(messages.Conflict, "wait for "+event+" of", "workflow "+s.ID, "it has ended: %s", call.State)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// Answer answers an event that it waits for. Client.Answer takes the path of one among several.
 func (s *Started) Answer(ctx context.Context, event string, value any) error {
 	data, err := jsonText(value)
 	if err != nil {

@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
 )
 
 // The call of a saved workflow, and the workflow beside it.
@@ -57,6 +59,9 @@ func TestACallIsFollowedToItsWorkflow(t *testing.T) {
 		if err := errors.Join(s.Pause(ctx), s.Resume(ctx), s.Answer(ctx, "approved", 1), s.Refuse(ctx, "approved", "no"), rerun); err != nil {
 			t.Errorf("%s: %v", id, err)
 		}
+		if err := s.WaitFor(ctx, "approved"); err != nil {
+			t.Errorf("%s: %v", id, err)
+		}
 		if state, err := s.State(ctx); err != nil || state.Id != id || len(state.Awaits) != 1 {
 			t.Errorf("%s stands as %v, %v", id, state, err)
 		}
@@ -75,5 +80,24 @@ func TestOnesOwnDeadlineIsThatOfTheContext(t *testing.T) {
 		if _, err := c.Run(within(t, 10*time.Millisecond), "echo", 1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestGetTakesTheOptionsOfStart(t *testing.T) {
+	n := start(t, newNetwork())
+	sent := make(chan *messages.RunRequest, 1)
+	n.before = func(_ context.Context, m *messages.RunRequest) error {
+		sent <- m
+		return messages.Errorf(messages.Invalid, "run", "", "that will do")
+	}
+	c, ctx := connectTo(t, client.Options{}, n), within(t, 10*time.Second)
+	if _, err := client.Get[int](ctx, c, nil); !errors.Is(err, messages.Invalid) {
+		t.Errorf("without a tree: %v", err)
+	}
+	if _, err := client.Get[int](ctx, c, tree.Sleep(0), 7, client.Key("k")); !strings.Contains(err.Error(), "that will do") {
+		t.Fatal(err)
+	}
+	if m := <-sent; m.Id != "k" || m.GetData() != "7" {
+		t.Errorf("it sends %v", m)
 	}
 }

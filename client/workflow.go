@@ -17,6 +17,9 @@ import (
 // becomes of this process. One that failed has the Error of the part that did, with its Path.
 func Workflow(root *tree.Part, given ...any) (*messages.RunRequest, error) {
 	const op = "run workflow"
+	if root == nil {
+		return nil, messages.Errorf(messages.Invalid, op, "", "there is no tree")
+	}
 	if len(given) > 1 {
 		return nil, messages.Errorf(messages.Invalid, op, root.Name, "one value can come in, and there are %d", len(given)).WithHint("give them as a list")
 	}

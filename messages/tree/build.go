@@ -95,6 +95,9 @@ func (s Socket) Segment(size int, tuples ...any) *Part {
 	if err == nil && size < 1 {
 		err = fmt.Errorf("size is %d: a segment has at least one tuple", size)
 	}
+	if err == nil && tuples == nil { // an empty slice is a list without tuples
+		err = errors.New("a segment needs its tuples; for a list that comes in, there is Map with Spread")
+	}
 	if err != nil {
 		p.err = err
 		return p

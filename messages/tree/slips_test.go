@@ -10,6 +10,9 @@ func TestAStepTakesNamedArgumentsAndOptions(t *testing.T) {
 	if err := Check(p); err != nil || len(p.Args) != 1 || string(p.Named["to"]) != `"bob"` || p.Priority != 2 {
 		t.Errorf("%+v: %v", p, err)
 	}
+	if Check(Socket("a").Segment(2)) == nil || Check(Socket("a").Segment(2, []any{}...)) != nil {
+		t.Error("a segment without tuples is not told from one with none")
+	}
 	if err := Check(nil); err == nil {
 		t.Error("no tree was taken for one")
 	}
