@@ -54,6 +54,8 @@ def convert(value: Any, hint: Any, place: str) -> Any:
         return origin(members) if origin in (set, frozenset, tuple) else members
     if inner and isinstance(value, dict) and origin in (dict, abc.Mapping):
         return {key: convert(v, inner[1], f"{place}[{key!r}]") for key, v in value.items()}
+    if _other_shape(value, hint):
+        raise ValueError(f"argument {place} is no {(origin or hint).__name__}: it is {value!r:.80}")
     if origin is not None or not isinstance(hint, type) or hint in type(value).__mro__:
         return value
     if dataclasses.is_dataclass(hint) and isinstance(value, dict):
@@ -64,11 +66,18 @@ def convert(value: Any, hint: Any, place: str) -> Any:
         raise ValueError(f"argument {place} is no {hint.__name__}: {error}") from None
 
 
+def _other_shape(value: Any, hint: Any) -> bool:
+    """Whether a container is wanted, and another kind of value has come: a text would pass for the list of its letters."""
+    wanted = typing.get_origin(hint) or hint
+    return value is not None and (wanted in (list, set, frozenset, tuple) and not isinstance(value, (list, wanted)) or wanted is dict and not isinstance(value, dict))
+
+
 def _first_that_fits(value: Any, hints: tuple[Any, ...], place: str) -> Any:
     if type(value) in hints:
         return value
     misfits = []
-    for hint in hints:
+    shaped = [hint for hint in hints if hint is not type(None) and not _other_shape(value, hint)]
+    for hint in shaped or hints:
         try:
             if (made := convert(value, hint, place)) is not value:
                 return made

@@ -162,6 +162,7 @@ class Here(Network):
 
 
 _KINDS = {"GONE": Gone, "NOT_FOUND": NotFound, "EXHAUSTED": Full, "DEADLINE": Timeout, "DENIED": Denied, "INTERNAL": FlowError}
+_IN_PYTHON = {"--path of flowcli, path of the API": 'path="…"', "--from of flowcli, from of the API": 'rerun("PATH")'}  # of hints
 
 
 def refusal(answer: Mapping[str, Any], status: int = 0) -> FlowError:
@@ -172,6 +173,8 @@ def refusal(answer: Mapping[str, Any], status: int = 0) -> FlowError:
         kind = told.get("kind", "")
         if str(told.get("reason", "")).startswith("wrong arguments") and told.get("hint"):
             message = message.replace(f"; {told['hint']}", "")  # how JSON becomes arguments: here they are written as in any call
+    for theirs, ours in _IN_PYTHON.items():
+        message = message.replace(theirs, ours)
     return _KINDS.get(kind, Refused)(message)
 
 

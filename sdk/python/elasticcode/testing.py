@@ -23,7 +23,7 @@ from collections.abc import Coroutine, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar, copy_context
 from types import ModuleType
-from typing import Any, Callable, Union
+from typing import Any, Callable, NamedTuple, Union
 
 from . import _check, _values, _wire
 from ._check import at as _at
@@ -113,6 +113,7 @@ class Local(_wire.Here):
             value = self.functions[socket](*args, **named)
             if inspect.iscoroutine(value):
                 value = _to_its_end(value)
+            value, given = value if isinstance(value, _Given) else (value, _NOTHING)
             text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
         except Exception as error:
             raise _Failed(_name(type(error)), str(error), path, error) from None
@@ -121,7 +122,7 @@ class Local(_wire.Here):
         if not isinstance(value, Tree):
             return _values.decode(text)
         try:
-            return self._workflow(text, _NOTHING)
+            return self._workflow(text, given)
         except Refused as refusal:
             raise _Failed("bad_workflow", str(refusal), path) from None
         except _Failed as failed:
@@ -250,6 +251,17 @@ def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:
             warnings.warn(f"the stand-in {name} replaces no function; did you mean {module}.{near[0]}?", stacklevel=5)
 
 
+class _Given(NamedTuple):
+    """What a saved workflow answers with."""
+
+    tree: Tree[Any]
+    value: Any
+
+
+def _saved(tree: Tree[Any]) -> Callable[..., _Given]:
+    return lambda value=_NOTHING: _Given(tree, value)
+
+
 def _defined_in(module: ModuleType) -> set[str]:
     try:
         top = ast.parse(inspect.getsource(module)).body
@@ -261,7 +273,7 @@ def _defined_in(module: ModuleType) -> set[str]:
 def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[..., Any]]:
     """Functions under the names that `flowcli spawn` gives their sockets."""
     if isinstance(given, Mapping):
-        return dict(given)
+        return {name: _saved(f) if isinstance(f, Tree) else f for name, f in given.items()}
     if isinstance(given, ModuleType):
         defined = _defined_in(given)  # what is patched has another __module__
         own = {name: f for name, f in vars(given).items() if callable(f) and (name in defined or not isinstance(f, type) and getattr(f, "__module__", "") == given.__name__)}
@@ -305,6 +317,7 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
     """Runs what is sent within it in this process, with these functions behind the sockets, and these answers to events.
 
     functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which later ones count.
+    In a dict, a tree stands for a saved workflow.
     """
     if not isinstance(events, (Mapping, type(None))):
         raise Refused("the second argument has answers to events; several modules go into a list: testing.local([orders, crawl])")

@@ -7,6 +7,7 @@ import os
 import pickle
 import sys
 import threading
+import typing
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
@@ -105,6 +106,19 @@ class Trees(unittest.TestCase):
         with testing.local({**FUNCTIONS, "answers": lambda _: Socket("fail").map(["a"])}):
             self.assertEqual(pipeline([Socket("emit_one"), Socket("answers")]).submit(1).exception().path, "1")
             self.assertEqual(Socket("answers").submit(1).exception().path, "0")
+
+    def test_a_tree_stands_in_for_a_saved_workflow(self):
+        with testing.local({**FUNCTIONS, "saved": Socket("add_two").step(1)}):
+            self.assertEqual(pipeline([Socket("saved"), Socket("saved")]).run(1), 3)
+
+    def test_a_text_is_no_container(self):
+        @task(convert=True)
+        def takes(tags: set[str], either: typing.Union[list[int], float] = 0.0, maybe: typing.Optional[list[int]] = None):
+            return tags, either, maybe
+
+        self.assertEqual(takes(["a"], 3, None), ({"a"}, 3, None))
+        self.assertRaisesRegex(ValueError, "argument tags is no set: it is 'abc'", takes, "abc")
+        self.assertRaisesRegex(ValueError, "argument maybe is no list", takes, [], maybe="1,2")
 
     def test_a_patched_function_is_the_one_that_runs(self):
         emit = Socket(sample.emit_one)
