@@ -57,6 +57,9 @@ func (w *waits) answered(rec *call.Record) *messages.Explanation {
 	id := messages.CallIDFrom(rec.Workflow)
 	why := &messages.Explanation{Since: waitsSince(rec), Behind: id.String()}
 	if place, ok := call.Find(w.view, id); ok {
+		if workflow.Known(w.view, place.Seq) && workflow.Paused(w.view, place.Seq) {
+			return because(why, Paused, "its workflow %s is paused", id)
+		}
 		if round := call.At(w.view, place).Step.GetLoop().GetRound(); round > 1 {
 			return because(why, Running, "its loop is in round %d: workflow %s", round, id)
 		}

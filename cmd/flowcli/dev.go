@@ -319,6 +319,8 @@ func (d *development) listen(ctx context.Context) {
 		switch {
 		case n.Channel == "log":
 			d.c.notef("%s prints: %s", n.Socket, strings.TrimRight(n.Message, "\n"))
+		case n.Outcome == "finished" && n.Attempt == 0:
+			d.c.notef("%s is taken over: %s", n.Socket, n.Message)
 		case n.Outcome == "finished":
 			d.c.notef("%s gives %s", n.Socket, n.Message)
 		case n.Outcome != "":

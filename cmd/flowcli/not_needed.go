@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -99,7 +100,10 @@ const servedTime = 2 * time.Second
 func newServed(c *cli, name, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: name, Short: short, Hidden: true, DisableFlagParsing: true,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if slices.Contains(args, "--help") || slices.Contains(args, "-h") {
+				return cmd.Help()
+			}
 			addresses, err := c.whereToCall()
 			if err != nil {
 				return err
