@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { Network, until } from "./network.js";
 import { stage } from "./stage.js";
@@ -71,6 +73,20 @@ test("the members of a map are answered one by one", async () => {
   }
   await page.getByRole("row", { name: /map each.* finished .*2 finished/ }).waitFor();
   assert.equal((await call(id)).result, '[7,"looks good"]');
+  await visitor.done(page);
+});
+
+test("the call of a saved workflow shows its tree, and no step of one within it", async () => {
+  const save = (name: string, pipeline: unknown[]) => {
+    writeFileSync(join(network.repo.replace("file://", ""), "tree.json"), JSON.stringify({ name, pipeline }));
+    network.cli("workflow", "save", join(network.repo.replace("file://", ""), "tree.json"));
+  };
+  save("below", [{ sleep: 0 }, { run: "office.letter", input: false, args: ["no ink"] }]);
+  save("above", ["below", "media.poster"]);
+  const { id } = await network.run("above", '["alps"]');
+  const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
+  for (const name of [/below failed .*no ink/, /media.poster not begun/]) await page.getByRole("row", { name }).waitFor();
+  await page.getByRole("button", { name: "Run again from where it failed…" }).waitFor();
   await visitor.done(page);
 });
 

@@ -1,13 +1,16 @@
 import { useEffect, useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
-import { logIn, loginLife, token } from "../api/session";
+import { logIn, loginLife, refused, token } from "../api/session";
 import { refresh, useLive } from "../live/live";
 import { Command, Problem } from "../look/parts";
 import { Text } from "../look/text";
 
 /** The code that `flowcli web` has put behind the address. It is good once, so it leaves the address at once. */
 const codes = /^#code=(\w+)$/.exec(location.hash)?.slice(1) ?? [];
-if (codes.length > 0) history.replaceState(history.state, "", location.pathname + location.search);
+if (codes.length > 0) {
+  history.replaceState(history.state, "", location.pathname + location.search);
+  refused(token()); // it counts also where the node knows who one is without it
+}
 
 /** Login asks who one is: with a name and a password, or with a token. A code answers for them. */
 export function Login() {

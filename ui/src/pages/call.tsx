@@ -40,6 +40,10 @@ function Whole({ call }: { call: CallInfo }) {
   const why = useLive("Tasks/Explain", ended(call.state) ? undefined : { id: call.id }, 1000).data;
   const socket = useSocket(call);
   const run = call.tracking || call.id;
+  // The call of a saved workflow, or of a function that answered with one, stands for that.
+  const answered = useLive("Tasks/GetCall", call.workflow ? { id: call.workflow, arguments: true, inner: true } : undefined, 1000).data;
+  const workflow = call.isWorkflow ? call : answered;
+  const tabs = [...(workflow ? [["", "Parts"], ["details", "Details"]] : [["", "Details"]]), ...(call.isWorkflow ? [["run", "Provenance"]] : [["log", "Log"], ["run", "Provenance"], ["compare", "Compare"]])];
   return (
     <section>
       <header className="title">
@@ -50,7 +54,7 @@ function Whole({ call }: { call: CallInfo }) {
         <span className="id muted" title={call.id}>
           {call.id}
         </span>
-        <Actions call={call} socket={socket} />
+        <Actions call={call} workflow={workflow} socket={socket} />
       </header>
       {call.error && (
         <p className="headline bad">
@@ -60,7 +64,7 @@ function Whole({ call }: { call: CallInfo }) {
       {!ended(call.state) && <Why why={why} socket={socket} />}
       {!call.isWorkflow && <Timeline call={call} cause={why?.cause} />}
       <div className="tabs" role="tablist">
-        {(call.isWorkflow ? [["", "Parts"], ["details", "Details"], ["run", "Provenance"]] : [["", "Details"], ["log", "Log"], ["run", "Provenance"], ["compare", "Compare"]]).map(([key = "", name]) => (
+        {tabs.map(([key = "", name]) => (
           <button key={key} role="tab" aria-selected={tab === key} onClick={() => choose({ tab: key }, true)}>
             {name}
           </button>
@@ -69,8 +73,8 @@ function Whole({ call }: { call: CallInfo }) {
       {tab === "log" && <Log id={call.id ?? ""} over={ended(call.state)} />}
       {tab === "compare" && <CompareCalls call={call} />}
       {tab === "run" && <Run run={run ?? ""} of={call.id ?? ""} />}
-      {tab === "" && call.isWorkflow && <Tree call={call} />}
-      {(tab === "details" || (tab === "" && !call.isWorkflow)) && <Details call={call} socket={socket} />}
+      {tab === "" && workflow && <Tree call={workflow} />}
+      {(tab === "details" || (tab === "" && !workflow)) && <Details call={call} socket={socket} />}
     </section>
   );
 }
@@ -104,7 +108,7 @@ function Why({ why, socket }: { why: Explanation | undefined; socket: FlowSocket
   );
 }
 
-function Actions({ call, socket }: { call: CallInfo; socket: FlowSocket | undefined }) {
+function Actions({ call, workflow, socket }: { call: CallInfo; workflow: CallInfo | undefined; socket: FlowSocket | undefined }) {
   const [sending, setSending] = useState(false);
   const [error, setError] = useState<Refusal>();
   const over = ended(call.state);
@@ -114,7 +118,8 @@ function Actions({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
   const command = `flowcli run ${shellQuote(call.socket ?? "")} --data ${shellQuote(asData(call.arguments, socket))}`;
   return (
     <div className="actions">
-      {call.isWorkflow ? <Steer call={call} /> : over ? <Act right="RUN_TASK" on={call.socket} className="main" aria-keyshortcuts="r" onClick={() => setSending(true)}>Send again…</Act> : <Act right="CANCEL_TASK" on={call.socket} onClick={() => sure("Cancel this call?", "What it has done until now stays done.", "Cancel it", cancel)}>Cancel</Act>}
+      {workflow && <Steer call={workflow} />}
+      {call.isWorkflow || (workflow && !over) ? null : over ? <Act right="RUN_TASK" on={call.socket} className={workflow ? "" : "main"} aria-keyshortcuts="r" onClick={() => setSending(true)}>Send again…</Act> : <Act right="CANCEL_TASK" on={call.socket} onClick={() => sure("Cancel this call?", "What it has done until now stays done.", "Cancel it", cancel)}>Cancel</Act>}
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
       {!call.isWorkflow && <Copy text={command} label="Copy as command" />}
       {sending && <SendDialog socket={call.socket ?? ""} of={socket} data={asData(call.arguments, socket)} close={() => setSending(false)} sent={(id) => go(href(`/calls/${id}`))} />}

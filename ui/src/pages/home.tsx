@@ -4,9 +4,10 @@ import { firstLine, SocketLink, Where } from "../look/call";
 import { causeText, causeTone, causeWord } from "../look/cause";
 import { Chart } from "../look/chart";
 import { count } from "../look/count";
-import { Shown } from "../look/parts";
+import { Empty, Shown } from "../look/parts";
 import { silent } from "../look/silent";
 import { Text } from "../look/text";
+import { useLack } from "../look/act";
 import { Since, Time } from "../look/time";
 import { href, Link } from "../place";
 import { CallTable } from "./calls";
@@ -20,7 +21,9 @@ import { toGo } from "../look/rate";
 /** Home says what waits and why, and what failed today. */
 export function Home() {
   const sockets = useLive("Objects/List", { kind: "KIND_SOCKET", rows: 1 }, 5000);
-  return <Shown live={sockets}>{(data) => (data.objects?.length ? <Overview /> : <Quickstart />)}</Shown>;
+  const lack = useLack({ right: "ADD_PROCESSOR" });
+  const none = lack?.startsWith("You may not") ? <Empty title="There is no socket that you may see"><p>An admin gives rights, such as the role viewer.</p></Empty> : <Quickstart />;
+  return <Shown live={sockets}>{(data) => (data.objects?.length ? <Overview /> : none)}</Shown>;
 }
 
 function Overview() {

@@ -1,4 +1,6 @@
 import type { Awaited, CallInfo } from "../api/messages";
+import { useLive } from "../live/live";
+import { useLack } from "../look/act";
 import { Text } from "../look/text";
 import { State } from "../look/parts";
 import type { Part } from "./tree";
@@ -12,8 +14,19 @@ export function askedIn(call: CallInfo, part: Part): Awaited[] {
   return (call.awaits ?? []).filter((awaited) => lies(awaited, part.path) && !part.parts.some((other) => lies(awaited, other.path)));
 }
 
+/** AnswerButton is for whoever has sent the workflow, or has the right to its event. */
+export function AnswerButton({ call, awaited, answer }: { call: CallInfo; awaited: Awaited; answer: (awaited: Awaited) => void }) {
+  const lack = useLack({ right: "RUN_TASK", on: `event:${awaited.event}` });
+  const owns = useLive("Access/WhoAmI", {}, 30_000).data?.user === call.owner;
+  return (
+    <button className="main" disabled={!owns && !!lack} title={owns ? undefined : lack} onClick={() => answer(awaited)}>
+      Answer…
+    </button>
+  );
+}
+
 /** Asked has a row for each of the first events, with the button that answers it. */
-export function Asked({ of, depth, answer }: { of: Awaited[]; depth: number; answer: (awaited: Awaited) => void }) {
+export function Asked({ call, of, depth, answer }: { call: CallInfo; of: Awaited[]; depth: number; answer: (awaited: Awaited) => void }) {
   const indent = { paddingInlineStart: `calc(var(--cell) + ${1.4 * depth}rem)` };
   return (
     <>
@@ -30,9 +43,7 @@ export function Asked({ of, depth, answer }: { of: Awaited[]; depth: number; ans
             <Text className="warn">{`waits for somebody to answer “${awaited.event}”`}</Text>
           </td>
           <td>
-            <button className="main" onClick={() => answer(awaited)}>
-              Answer…
-            </button>
+            <AnswerButton call={call} awaited={awaited} answer={answer} />
           </td>
         </tr>
       ))}

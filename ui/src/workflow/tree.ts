@@ -44,7 +44,7 @@ export function stepsOf(workflow: string, calls: CallInfo[]): CallInfo[] {
   const within = new Set([workflow]);
   return calls.filter((call) => {
     if (!within.has(call.flowparent ?? "") || call.plug) return false;
-    within.add(call.id ?? "");
+    if (call.isWorkflow) within.add(call.id ?? ""); // what a step answers with is another tree, with paths of its own
     return true;
   });
 }

@@ -7,7 +7,7 @@ import { Shown, State } from "../look/parts";
 import { Text } from "../look/text";
 import { between, lasting, millis, useNow } from "../look/time";
 import { href, Link } from "../place";
-import { Asked, askedIn } from "./asked";
+import { AnswerButton, Asked, askedIn } from "./asked";
 import { AnswerDialog, RerunDialog } from "./dialogs";
 import { outlineOf, stateOf, type Outline } from "./state";
 import { membersOf, stepsOf, treeOf, under, type Part } from "./tree";
@@ -61,7 +61,7 @@ function Elsewhere({ call }: { call: CallInfo }) {
       {!isMember(call) && call.awaits && (
         <table className="tree">
           <tbody>
-            <Asked of={call.awaits} depth={0} answer={setAwaited} />
+            <Asked call={call} of={call.awaits} depth={0} answer={setAwaited} />
           </tbody>
         </table>
       )}
@@ -155,11 +155,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           {members.length > 0 ? <Members of={members} told={outline.counts.get(part.path)} /> : own ? <><CallLink id={own.id} /> <Outcome of={own} /></> : awaited ? <span className="warn">waits for somebody to answer “{awaited.event}”</span> : null}
         </td>
         <td>
-          {awaited && (
-            <button className="main" onClick={() => answer(awaited)}>
-              Answer…
-            </button>
-          )}
+          {awaited && <AnswerButton call={call} awaited={awaited} answer={answer} />}
           {again && part.role === "" && depth > 0 && begun && (
             <button className="quiet" onClick={() => again(part.path)} title="Run it again from this part on">
               Again from here…
@@ -167,7 +163,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           )}
         </td>
       </tr>
-      <Asked of={asked} depth={depth + 1} answer={answer} />
+      <Asked call={call} of={asked} depth={depth + 1} answer={answer} />
       {members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => `${a.path}.`.startsWith(`${member.path}.`)))).slice(0, 10).map((member) => (
         <tr key={member.id} className="member">
           <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }}>
