@@ -35,7 +35,7 @@ test("a closed network asks who one is, offers what they may, and lets them out"
   await page.context().close();
 });
 
-test("a code behind the address logs a browser in", async () => {
+async function logsInByCode(): Promise<void> {
   const { token } = await network.ask("Access/Login", { user: "ann", password: "correct horse" });
   const headers = { "Content-Type": "application/json", Authorization: `Bearer ${token}` };
   const answer = await fetch(`${network.url}/flow.v1.Access/AddToken`, { method: "POST", headers, body: '{"code": true}' });
@@ -44,4 +44,12 @@ test("a code behind the address logs a browser in", async () => {
   await page.locator(".who summary", { hasText: "ann" }).waitFor();
   assert.ok(!page.url().includes(code));
   await page.context().close();
+}
+
+test("a code behind the address logs a browser in", logsInByCode);
+
+test("a code counts also where the node trusts its own user", async () => {
+  await network.stop();
+  await network.start("--access", "closed");
+  await logsInByCode();
 });
