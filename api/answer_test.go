@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/uuid"
@@ -52,6 +53,21 @@ func TestAFunctionAnswersForTwo(t *testing.T) {
 		start, err := s.API.Tree(t.Context(), callOf(row.caller, row.socket), []byte(`{"run": "`+row.runs+`", "args": [1]}`), nil)
 		if ok := err == nil && len(start.GetParts()) == 1; ok != row.ok || !ok && !apitest.IsKind(err, messages.Denied) && !apitest.IsKind(err, messages.NotFound) && row.socket != "other.ordered" {
 			t.Errorf("%s, called by %s, answers with %s: %v, %v", row.socket, row.caller, row.runs, start, err)
+		}
+	}
+}
+
+func TestWhoMayOnlyAnswerIsShownNothing(t *testing.T) {
+	s := access(t, []string{"RUN_TASK event:approved"})
+	for user, shown := range map[string]bool{"right": false, "admin": true} {
+		_, body := s.post("Tasks/Submit", `{"workflow": "{\"event\": \"approved\"}", "data": "90000"}`, tokenOf("admin"))
+		var sent messages.SubmitResponse
+		if err := protojson.Unmarshal([]byte(body), &sent); err != nil {
+			t.Fatal(body)
+		}
+		_, body = s.post("Workflows/Answer", `{"id": "`+sent.Id+`", "event": "approved"}`, tokenOf(user))
+		if !strings.Contains(body, "finished") || strings.Contains(body, `"90000"`) != shown {
+			t.Errorf("%s is told %s", user, body)
 		}
 	}
 }

@@ -614,6 +614,7 @@ func appendRerun(b []byte, m *Rerun) []byte {
 		b = wire.Element(b, 3, m.GetInput())
 	}
 	b = wire.Flag(b, 4, m.SameCode)
+	b = wire.Flag(b, 5, m.Sleeps)
 	return append(b, m.unknownFields...)
 }
 

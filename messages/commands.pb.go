@@ -2953,6 +2953,7 @@ type Rerun struct {
 	From          []*Place               `protobuf:"bytes,2,rep,name=from,proto3" json:"from,omitempty"`                          // this part and what follows from it are done again, and of a map the next place says where in its member; none: what has not finished
 	Input         []byte                 `protobuf:"bytes,3,opt,name=input,proto3,oneof" json:"input,omitempty"`                  // what comes in there, in place of what came in before
 	SameCode      bool                   `protobuf:"varint,4,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"` // its steps run the code that the old one was sent for
+	Sleeps        bool                   `protobuf:"varint,5,opt,name=sleeps,proto3" json:"sleeps,omitempty"`                     // sleeps are not taken over
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3011,6 +3012,13 @@ func (x *Rerun) GetInput() []byte {
 func (x *Rerun) GetSameCode() bool {
 	if x != nil {
 		return x.SameCode
+	}
+	return false
+}
+
+func (x *Rerun) GetSleeps() bool {
+	if x != nil {
+		return x.Sleeps
 	}
 	return false
 }
@@ -3228,7 +3236,8 @@ type BeginStep struct {
 	Call          *Enqueue               `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // the socket's
 	Step          *Step                  `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
-	Takes         []byte                 `protobuf:"bytes,4,opt,name=takes,proto3" json:"takes,omitempty"` // call that this one takes its result from, if that has finished
+	Takes         []byte                 `protobuf:"bytes,4,opt,name=takes,proto3" json:"takes,omitempty"`     // call that this one takes its result from, if that has finished
+	Earlier       [][]byte               `protobuf:"bytes,5,rep,name=earlier,proto3" json:"earlier,omitempty"` // if there never was that call: those of the workflows before, the latest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3287,6 +3296,13 @@ func (x *BeginStep) GetStep() *Step {
 func (x *BeginStep) GetTakes() []byte {
 	if x != nil {
 		return x.Takes
+	}
+	return nil
+}
+
+func (x *BeginStep) GetEarlier() [][]byte {
+	if x != nil {
+		return x.Earlier
 	}
 	return nil
 }
@@ -8694,12 +8710,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05rerun\x18\x05 \x01(\v2\x0e.flow.v1.RerunR\x05rerun\x12\x16\n" +
 	"\x06pinned\x18\x06 \x01(\x04R\x06pinned\x12\x16\n" +
 	"\x06packed\x18\a \x01(\fR\x06packed\x12\x12\n" +
-	"\x04once\x18\b \x01(\bR\x04once:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"}\n" +
+	"\x04once\x18\b \x01(\bR\x04once:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"\x95\x01\n" +
 	"\x05Rerun\x12\x0e\n" +
 	"\x02of\x18\x01 \x01(\fR\x02of\x12\"\n" +
 	"\x04from\x18\x02 \x03(\v2\x0e.flow.v1.PlaceR\x04from\x12\x19\n" +
 	"\x05input\x18\x03 \x01(\fH\x00R\x05input\x88\x01\x01\x12\x1b\n" +
-	"\tsame_code\x18\x04 \x01(\bR\bsameCodeB\b\n" +
+	"\tsame_code\x18\x04 \x01(\bR\bsameCode\x12\x16\n" +
+	"\x06sleeps\x18\x05 \x01(\bR\x06sleepsB\b\n" +
 	"\x06_input\"3\n" +
 	"\x05Place\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x16\n" +
@@ -8715,12 +8732,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\fR\x05value\x12\x16\n" +
 	"\x06refuse\x18\x05 \x01(\bR\x06refuse\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02by\x18\a \x01(\tR\x02by:\f\x8a\xb5\x18\b\b)\x10\x01\x18\x01 \x00\"\x8c\x01\n" +
+	"\x02by\x18\a \x01(\tR\x02by:\f\x8a\xb5\x18\b\b)\x10\x01\x18\x01 \x00\"\xa6\x01\n" +
 	"\tBeginStep\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step\x12\x14\n" +
-	"\x05takes\x18\x04 \x01(\fR\x05takes:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xfe\x01\n" +
+	"\x05takes\x18\x04 \x01(\fR\x05takes\x12\x18\n" +
+	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xfe\x01\n" +
 	"\tEndedStep\x12!\n" +
 	"\x04step\x18\x01 \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\x12(\n" +

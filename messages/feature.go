@@ -47,6 +47,7 @@ package messages
 //	   forced: a processor may keep all CPUs of a node
 //	8  events: the failure of an event that nobody answered in time names it
 //	   inner reruns: a workflow that a step of a rerun answers with takes over what had finished of the same answer
+//	   earlier reruns: what a rerun did not get to is taken over from the workflows before it
 //	   unbegun: a rerun from a part behind the failure runs the steps in between
 //	   once: a workflow keeps what runs it again, and its rest is done once
 //	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
@@ -191,3 +192,6 @@ const LevelOnce = 8
 // LevelNested is the level from which on a saved workflow keeps its place when its last step answers with another, and
 // the failure of such a workflow has the path of its step.
 const LevelNested = 8
+
+// LevelEarlier is the level from which on what a rerun did not get to is taken over from the workflows before it.
+const LevelEarlier = 8

@@ -138,6 +138,11 @@ func (s *Service) Allow(ctx context.Context, procedure string, m proto.Message) 
 	return s.guard.Allow(ctx, procedure, m)
 }
 
+// May says whether the caller could make a request.
+func (s *Service) May(ctx context.Context, procedure string, m proto.Message) bool {
+	return s.guard.May(ctx, procedure, m)
+}
+
 func (s *Service) CancelCall(ctx context.Context, request *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error) {
 	const op = "cancel"
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)

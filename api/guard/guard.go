@@ -118,6 +118,12 @@ func (g *Guard) Allow(ctx context.Context, procedure string, m proto.Message) er
 	return nil
 }
 
+// May says whether a request could go on. Nobody has made it, so a no is not logged.
+func (g *Guard) May(ctx context.Context, procedure string, m proto.Message) bool {
+	rule, ok := access.Of(procedure)
+	return ok && g.allow(ctx, g.now(), rule, m) == nil
+}
+
 // reconsider asks once more with the latest state: the right, or the object, may have been added just now at another node.
 func (g *Guard) reconsider(ctx context.Context, procedure string, rule access.Rule, m proto.Message, err error) error {
 	if isRefusal(err) && !errors.As(err, new(rpc.Unauthenticated)) {

@@ -70,7 +70,7 @@ func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[me
 func (w *Workflows) named(ctx context.Context, events []calls.InnerEvent) string {
 	var names []string
 	for _, e := range events[:min(len(events), mostPaths)] {
-		if w.Calls.Allow(ctx, messagesconnect.WorkflowsAnswerProcedure, &messages.AnswerRequest{Id: e.Workflow, Event: e.Event}) == nil {
+		if w.Calls.May(ctx, messagesconnect.WorkflowsAnswerProcedure, &messages.AnswerRequest{Id: e.Workflow, Event: e.Event}) {
 			names = append(names, strings.TrimSuffix(fmt.Sprintf("%s at %s", e.Event, e.Path), " at "))
 		}
 	}

@@ -4,13 +4,18 @@ import (
 	"context"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// savedSince warns that a workflow runs again with another tree than is saved under its name; "": it does not, or nobody
-// may know.
+// savedSince warns that a workflow runs again with another tree than is saved under its name; "": it does not, or the
+// caller may not run that.
 func (w *Workflows) savedSince(ctx context.Context, old *messages.Call) string {
+	if !old.Step.GetAnswers() && old.Rerun == nil { // it was sent as a tree
+		return ""
+	}
 	to, err := w.sockets.Find(ctx, "rerun", old.Name)
-	if err != nil || to.Saved() == "" || to.Saved() == string(old.Arguments.Positional[0]) {
+	if err != nil || to.Saved() == "" || to.Saved() == string(old.Arguments.Positional[0]) ||
+		!w.Calls.May(ctx, messagesconnect.TasksSubmitProcedure, &messages.RunRequest{Socket: old.Name}) {
 		return ""
 	}
 	return "a rerun keeps its tree, and another one is saved as " + old.Name + " now: flowcli run " + old.Name + " starts that, from its beginning"

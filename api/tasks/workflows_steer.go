@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/api/spread"
 	"github.com/elasticcode/flow/api/target"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
 )
 
@@ -47,7 +48,12 @@ func (w *Workflows) steer(ctx context.Context, op string, request *connect.Reque
 func (w *Workflows) Answer(ctx context.Context, request *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	response, err := w.answer(ctx, request.Msg, request.Header())
 	if err != nil {
-		return w.answerInner(ctx, request, err)
+		if response, err = w.answerInner(ctx, request, err); err != nil {
+			return nil, err
+		}
+	}
+	if call := response.Msg; !w.Calls.May(ctx, messagesconnect.TasksGetCallProcedure, &messages.GetCallRequest{Id: call.Id}) {
+		response.Msg = &messages.CallInfo{Id: call.Id, State: call.State, Position: call.Position} // the right to answer shows nothing
 	}
 	return response, nil
 }

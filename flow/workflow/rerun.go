@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"iter"
+
 	"github.com/elasticcode/flow/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
@@ -35,11 +37,30 @@ func (e *Engine) failedBefore(list, i, part uint32) (c cell, ok bool) {
 }
 
 func (e *Engine) noted(n, i uint32) (c cell, ok bool) {
-	value, ok := e.tx.Get(noteKey(e.state.Old, n, i))
-	if ok {
-		c = readCell(value)
+	for old := range Past(e.tx, e.state, e.Level) {
+		if value, ok := e.tx.Get(noteKey(old.Old, n, i)); ok {
+			return readCell(value), true
+		}
 	}
-	return c, ok
+	return c, false
+}
+
+// MostPast bounds the workflows that one takes over from.
+const MostPast = 16
+
+// Past gives the state of a rerun, and those of the reruns before it, which may not have got as far as the workflows that
+// they ran again. It ends at one that began at a part: what follows that is meant to be done anew.
+func Past(view kv.View, s *messages.WorkflowState, level uint32) iter.Seq[*messages.WorkflowState] {
+	return func(yield func(*messages.WorkflowState) bool) {
+		for range MostPast {
+			if s.Old == 0 || !yield(s) || level < messages.LevelEarlier || !Known(view, s.Old) {
+				return
+			}
+			if s = Load(view, s.Old); len(s.GetRerun().GetFrom()) > 0 {
+				return
+			}
+		}
+	}
 }
 
 // from is the part that the workflow begins with, if it does not run only what has not

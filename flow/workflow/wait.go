@@ -11,7 +11,7 @@ import (
 // wait begins a sleep or an event: a step without a call. What comes in is kept until it
 // is handed on.
 func (e *Engine) wait(s Step, p *messages.Part, input []byte) {
-	if c, ok := e.before(s.Part); ok {
+	if c, ok := e.before(s.Part); ok && (p.Kind != messages.PartKind_PART_SLEEP || !e.state.Rerun.GetSleeps()) {
 		e.keepInput(s.Part, input)
 		e.waited(s, c)
 		return

@@ -1,10 +1,13 @@
 package workflows
 
 import (
+	"bytes"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/flow/apply"
 	"github.com/elasticcode/flow/flow/call"
+	"github.com/elasticcode/flow/flow/retention"
 	"github.com/elasticcode/flow/flow/values"
 	"github.com/elasticcode/flow/flow/workflow"
 	"github.com/elasticcode/flow/messages"
@@ -32,21 +35,57 @@ func remembering(ctx *apply.Context, step *messages.Step, old *call.Record) *mes
 // takeOverRound lets the workflow that a call waits for take over from the same round of the call
 // that it remembers, if that has the same tree and the same input.
 func takeOverRound(ctx *apply.Context, head, round *call.Record, given *messages.Arguments) {
-	if len(head.Step.GetAnswered()) == 0 {
+	old, ok := pastRound(ctx, head, round.Step.Loop.GetRound())
+	if !ok || !workflow.Known(ctx.Tx, old.Seq) || !workflow.Load(ctx.Tx, old.Seq).Over || !proto.Equal(call.Arguments(ctx.Tx, old), given) {
 		return
 	}
-	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(head.Step.Answered))
-	if !ok {
-		return
+	// The last step of a past round is called again. Without its sleeps, a loop that polls would do so at full speed.
+	workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, round.Seq, old.Seq, &messages.Rerun{Of: old.Id, Sleeps: old.Passed()})
+	RunsAgain(ctx, old.Id, round.Id)
+}
+
+// pastRound gives a round of the latest call before this one whose loop got so far.
+func pastRound(ctx *apply.Context, head *call.Record, round uint32) (*call.Record, bool) {
+	for range workflow.MostPast {
+		if len(head.Step.GetAnswered()) == 0 {
+			break
+		}
+		place, ok := call.Find(ctx.Tx, messages.CallIDFrom(head.Step.Answered))
+		if !ok {
+			break
+		}
+		head = call.At(ctx.Tx, place)
+		if place, ok = call.Find(ctx.Tx, roundID(ctx, head, round)); ok {
+			return call.At(ctx.Tx, place), true
+		}
 	}
-	id := roundID(ctx, call.At(ctx.Tx, place), round.Step.Loop.GetRound())
-	if place, ok = call.Find(ctx.Tx, id); !ok || !workflow.Known(ctx.Tx, place.Seq) || !workflow.Load(ctx.Tx, place.Seq).Over {
-		return
+	return nil, false
+}
+
+// pastSteps gives the ids that a step of a rerun has in the workflows that this takes over from, the latest first.
+func pastSteps(ctx *apply.Context, home *call.Record, b workflow.Begin, to messages.GroupID) [][]byte {
+	id := func(of []byte) []byte {
+		return messages.StepID(messages.CallIDFrom(of), b.Step.Part, b.Step.Member, to).Bytes()
 	}
-	if proto.Equal(call.Arguments(ctx.Tx, call.At(ctx.Tx, place)), given) {
-		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, round.Seq, place.Seq, &messages.Rerun{Of: id.Bytes()})
-		RunsAgain(ctx, id.Bytes(), round.Id)
+	ids := [][]byte{id(b.Takes.Of)}
+	for s := range workflow.Past(ctx.Tx, workflow.Load(ctx.Tx, home.Seq), ctx.Partition.Level) {
+		if !bytes.Equal(s.Rerun.Of, b.Takes.Of) {
+			ids = append(ids, id(s.Rerun.Of))
+		}
 	}
+	return ids
+}
+
+// latestMade is the first of some calls that there is, or was; else the last.
+func latestMade(ctx *apply.Context, ids [][]byte) (id messages.CallID) {
+	for _, text := range ids {
+		id = messages.CallIDFrom(text)
+		_, there := call.Find(ctx.Tx, id)
+		if _, dropped := retention.Remembered(ctx, id, 1); there || dropped {
+			break
+		}
+	}
+	return id
 }
 
 // RunsAgain notes of a workflow, if it is kept, which other workflow or call runs it again.
@@ -60,7 +99,7 @@ func RunsAgain(ctx *apply.Context, old, by []byte) {
 }
 
 // twice refuses to do the rest of a workflow that another one has done, or does: a rerun takes over from the one that
-// it names, and from no other.
+// it names, and from none that came after it.
 func twice(ctx *apply.Context, m *messages.StartWorkflow, old *messages.WorkflowState) *messages.Error {
 	if !m.Once || len(old.Again) == 0 {
 		return nil

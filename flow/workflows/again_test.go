@@ -115,3 +115,42 @@ func TestTheFailureOfAnAnswerHasThePathOfItsStep(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatARerunDidNotGetToIsTakenFromTheOneBefore(t *testing.T) {
+	for _, each := range []string{`"fail"`, `{"pipeline":["fail"]}`} {
+		tree := `{"map":` + each + `,"over":[1,2,3],"concurrency":1,"errors":"finish"}`
+		p := &planner{WorldAt(t, messages.LevelEarlier), nil, []string{"1"}}
+		p.run(Starts(p.Do(WorkflowOf(t, "first", tree, ""))))
+		begun := rerunOf(p.World, "second", "first", tree, "", new(messages.Rerun))
+		p.Do(&messages.Cancel{Call: ID("second").Bytes()})
+		p.broken = nil
+		p.run(begun)
+		if got := p.run(rerunOf(p.World, "third", "second", tree, "", new(messages.Rerun))); !slices.Equal(got, []string{"fail1"}) || string(p.Ended("third").Result) != "[1,2,3]" {
+			t.Errorf("%s: %v run, and give %s", each, got, p.Ended("third").Result)
+		}
+	}
+}
+
+func TestRoundsThatARerunDidNotGetToAreTakenFromTheOneBefore(t *testing.T) {
+	const outer = `{"pipeline":["emit_one","do_this"]}`
+	plans := map[string]string{"1": `{"pipeline":[{"run":"do_this","input":false,"args":[2]},"emit_one"]}`, "2": `{"map":"fail","over":[7,8],"errors":"finish"}`}
+	p := &planner{WorldAt(t, messages.LevelEarlier), plans, []string{"8"}}
+	p.run(Starts(p.Do(WorkflowOf(t, "first", outer, "1"))))
+	p.broken = []string{"2"}
+	p.run(rerunOf(p.World, "second", "first", outer, "1", new(messages.Rerun)))
+	p.broken = nil
+	if got := p.run(rerunOf(p.World, "third", "second", outer, "1", new(messages.Rerun))); !slices.Equal(got, []string{"emit_one1", "emit_one2", "fail8", "do_this[7,8]"}) {
+		t.Errorf("%v run", got)
+	}
+}
+
+func TestALoopThatIsRunAgainSleepsBetweenItsRounds(t *testing.T) {
+	const outer = `{"pipeline":["emit_one","do_this"]}`
+	p := &planner{WorldAt(t, messages.LevelInnerReruns), map[string]string{"1": `{"pipeline":[{"sleep":"1m"},{"run":"emit_one","input":false,"args":[2]}]}`, "2": `{"map":"fail","over":[8]}`}, []string{"8"}}
+	p.run(Starts(p.Do(WorkflowOf(t, "first", outer, "1"))))
+	p.Later(60 * Second)
+	p.run(EffectsOf[*messages.Start](p.Ticks()))
+	if got := p.run(rerunOf(p.World, "second", "first", outer, "1", new(messages.Rerun))); !slices.Equal(got, []string{"emit_one1"}) {
+		t.Errorf("%v run at once", got)
+	}
+}

@@ -42,7 +42,8 @@ func begin(ctx *apply.Context, home *call.Record, b workflow.Begin) {
 		return
 	}
 	if b.Takes != nil {
-		m.Takes = messages.StepID(messages.CallIDFrom(b.Takes.Of), b.Step.Part, b.Step.Member, to).Bytes()
+		past := pastSteps(ctx, home, b, to)
+		m.Takes, m.Earlier = past[0], past[1:]
 	}
 	if to == ctx.Group {
 		deliver(ctx, m)
@@ -85,7 +86,7 @@ func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which
 	rec.Step, rec.Hops = which, which.Hops
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	workflow.Graft(ctx.Tx, rec.Seq, home.Seq, b)
-	old, ok := earlier(ctx, b)
+	old, ok := earlier(ctx, home, b)
 	switch {
 	case ok && old.State == messages.CallState_FINISHED && len(b.Takes.From) == 0:
 		workflow.Close(ctx.Tx, rec.Seq)
@@ -98,11 +99,11 @@ func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which
 }
 
 // earlier is the member of the workflow that ran before, if there was one.
-func earlier(ctx *apply.Context, b workflow.Begin) (*call.Record, bool) {
+func earlier(ctx *apply.Context, home *call.Record, b workflow.Begin) (*call.Record, bool) {
 	if b.Takes == nil {
 		return nil, false
 	}
-	place, ok := call.Find(ctx.Tx, messages.StepID(messages.CallIDFrom(b.Takes.Of), b.Step.Part, b.Step.Member, ctx.Group))
+	place, ok := call.Find(ctx.Tx, latestMade(ctx, pastSteps(ctx, home, b, ctx.Group)))
 	if !ok || !workflow.Known(ctx.Tx, place.Seq) {
 		return nil, false
 	}
@@ -150,6 +151,9 @@ func deliver(ctx *apply.Context, m *messages.BeginStep) {
 		return
 	}
 	taken := messages.CallIDFrom(m.Takes)
+	if len(m.Earlier) > 0 {
+		taken = latestMade(ctx, append([][]byte{m.Takes}, m.Earlier...))
+	}
 	if d, ok := retention.Remembered(ctx, taken, 1); ok && !taken.IsZero() && d.State == messages.CallState_FINISHED {
 		failed(ctx, m, &messages.Failure{Type: "gone", Message: "its result is not kept any more, and cannot be taken over: run the workflow again from this part on, or from an earlier one"})
 		return

@@ -62,11 +62,22 @@ func Workflows(sent []Workflow, calls []*messages.Call) (wrong []string) {
 			continue
 		}
 		wrong = append(wrong, w.outOfOrder(c, own[w.ID])...)
-		if why := w.ended(c, steps[w.ID]); why != "" && !cut[w.ID] {
+		if why := w.ended(c, withTaken(c, steps)); why != "" && !cut[w.ID] {
 			wrong = append(wrong, fmt.Sprintf("workflow %s is %s with %s %v: %s", w.ID, c.State, c.Result, c.Error, why))
 		}
 	}
 	return wrong
+}
+
+// withTaken gives the steps of a workflow. An answer that runs another again makes no calls for the members that it takes
+// over whole, nor for failures that a part has dealt with: there the other's count.
+func withTaken(c *messages.Call, steps map[messages.CallID]map[string][]*messages.Call) map[string][]*messages.Call {
+	all := map[string][]*messages.Call{}
+	if c.Step.GetAnswers() && c.Rerun != nil {
+		maps.Copy(all, steps[messages.CallIDFrom(c.Rerun.Of)])
+	}
+	maps.Copy(all, steps[messages.CallIDFrom(c.Id)])
+	return all
 }
 
 // ended says why a workflow should have ended otherwise.

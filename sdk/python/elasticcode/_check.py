@@ -25,6 +25,26 @@ def at(path: str, place: object) -> str:
     return f"{path}.{place}" if path else str(place)
 
 
+def _given_by_worker(parameter: inspect.Parameter) -> bool:
+    return parameter.name in ("plugs", "output") and parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY)
+
+
+def call(function: Callable[..., Any], args: list[Any], named: dict[str, Any]) -> Any:
+    """Calls a function as a worker does, which gives it the dicts plugs and output if it takes them."""
+    try:
+        takes = inspect.signature(function, follow_wrapped=False)
+    except (TypeError, ValueError):
+        return function(*args, **named)
+    own = [p.name for p in takes.parameters.values() if _given_by_worker(p)]
+    if not own:
+        return function(*args, **named)
+    given = takes.replace(parameters=[p for p in takes.parameters.values() if p.name not in own]).bind(*args, **named)
+    given.apply_defaults()
+    bound = takes.bind_partial()
+    bound.arguments.update({**given.arguments, **{name: {} for name in own}})
+    return function(*bound.args, **bound.kwargs)
+
+
 def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Mapping[str, Any]) -> str:
     """Says why a function does not take these arguments; "": it does, or what it takes is not known."""
     try:
@@ -32,7 +52,8 @@ def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Ma
     except (TypeError, ValueError):
         return ""
     try:
-        takes.bind(*args, **named)
+        given_by_caller = [p for p in takes.parameters.values() if not _given_by_worker(p)]
+        takes.replace(parameters=given_by_caller).bind(*args, **named)
     except TypeError as error:
         return f"wrong arguments for {socket}{takes}: {error}"
     return ""
@@ -73,7 +94,7 @@ def _wrong(part: Mapping[str, Any], path: str) -> str:
         return "only the root has on_error; or_else goes with any part"
     if "spread" in part and "run" not in part:
         return "spread goes with a step"
-    if part.get("errors", "stop") not in ("stop", "finish", "collect"):
+    if part.get("errors", "stop") not in ("", "stop", "finish", "collect"):
         return f"errors is {_shown(part['errors'])}, and must be stop, finish or collect"
     if not _within(part.get("concurrency", 0), 0, _MOST_AT_ONCE):
         return f"concurrency is {_shown(part['concurrency'])}, and must lie between 1 and {_MOST_AT_ONCE}"
@@ -81,7 +102,7 @@ def _wrong(part: Mapping[str, Any], path: str) -> str:
         return f"size is {_shown(part.get('size', 0))}: a segment has at least one tuple"
     if "event" in part and not (isinstance(part["event"], str) and part["event"]):
         return "an event has a name"
-    if part.get("gives", "input") not in ("input", "answer", "both"):
+    if part.get("gives", "input") not in ("", "input", "answer", "both"):
         return f"gives is {_shown(part['gives'])}, and must be input, answer or both"
     if not _within(part.get("retries", 0), 0, _MOST_RETRIES):
         return f"retries is {_shown(part['retries'])}, and {_MOST_RETRIES} are the most"

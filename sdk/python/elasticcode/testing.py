@@ -110,7 +110,7 @@ class Local(_wire.Here):
     def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
         running = _local.set({**self._run.get(), "FLOW_CALL": _wire.new_key(), "FLOW_SOCKET": socket, "path": path})
         try:
-            value = self.functions[socket](*args, **named)
+            value = _check.call(self.functions[socket], args, named)
             if inspect.iscoroutine(value):
                 value = _to_its_end(value)
             value, given = value if isinstance(value, _Given) else (value, _NOTHING)
@@ -192,7 +192,7 @@ class Local(_wire.Here):
         return {"answer": answer, "both": [given, answer]}.get(part.get("gives", "input"), given)
 
     def _list(self, part: dict[str, Any], path: str, members: list[tuple[Any, Any]]) -> list[Any]:
-        way, values, reasons, never = part.get("errors", "stop"), [], [], None
+        way, values, reasons, never = part.get("errors") or "stop", [], [], None
         finished: list[tuple[int, Any]] = []
         for i, (member, given) in enumerate(members):
             try:

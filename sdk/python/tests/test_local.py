@@ -120,6 +120,11 @@ class Trees(unittest.TestCase):
         self.assertRaisesRegex(ValueError, "argument tags is no set: it is 'abc'", takes, "abc")
         self.assertRaisesRegex(ValueError, "argument maybe is no list", takes, [], maybe="1,2")
 
+    def test_a_function_gets_what_a_worker_gives(self):
+        with testing.local({"out": lambda x, output, y=2, *, plugs: [x, output, y, plugs]}):
+            self.assertEqual(Socket("out").step(3).run(1), [1, {}, 3, {}])
+            self.assertEqual(Socket("out")(1), [1, {}, 2, {}])
+
     def test_a_patched_function_is_the_one_that_runs(self):
         emit = Socket(sample.emit_one)
         for stand_in in (mock.Mock(return_value="x"), lambda _: "x"):

@@ -328,6 +328,13 @@ class Node(unittest.TestCase):
         inner = re.search(r"1 +below +failed.*workflow show ([0-9a-f-]+)", sent.tree()).group(1)
         self.assertRaisesRegex(ValueError, f"workflow rerun {sent.id} runs the rest of both", Result(inner).rerun)
 
+        helped = pipeline([Socket("below").step().options(or_else=sample("emit_one")), sample("fail").step_without_input("later")]).submit(1)
+        helped.wait_for("signed", 60)
+        helped.refuse("signed", "no")
+        self.assertEqual(helped.exception(60).path, "1")
+        inner = re.search(r"0 +below +failed.*workflow show ([0-9a-f-]+)", helped.tree()).group(1)
+        self.assertEqual(Result(inner).rerun().cancel(), "cancelled")  # no rerun of the outer one would do it
+
     def test_a_call_that_failed_is_run_again(self):
         sent = sample("fail").submit("because")
         sent.exception(60)
