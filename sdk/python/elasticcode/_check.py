@@ -5,12 +5,12 @@ Only what the builders of this package can get wrong is looked at.
 
 from __future__ import annotations
 
-import inspect
 import json
 from collections.abc import Mapping
 from typing import Any, Callable
 
 from . import _time
+from ._signature import misfit
 from .errors import Refused
 
 _YEARS = 10 * 365 * 86400
@@ -25,51 +25,11 @@ def at(path: str, place: object) -> str:
     return f"{path}.{place}" if path else str(place)
 
 
-def _given_by_worker(parameter: inspect.Parameter) -> bool:
-    return parameter.name in ("plugs", "output") and parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY)
-
-
-def call(function: Callable[..., Any], args: list[Any], named: dict[str, Any]) -> Any:
-    """Calls a function as a worker does, which gives it the dicts plugs and output if it takes them."""
-    try:
-        takes = inspect.signature(function, follow_wrapped=False)
-    except (TypeError, ValueError):
-        return function(*args, **named)
-    own = [p.name for p in takes.parameters.values() if _given_by_worker(p)]
-    if not own:
-        return function(*args, **named)
-    given = takes.replace(parameters=[p for p in takes.parameters.values() if p.name not in own]).bind(*args, **named)
-    given.apply_defaults()
-    bound = takes.bind_partial()
-    bound.arguments.update({**given.arguments, **{name: {} for name in own}})
-    return function(*bound.args, **bound.kwargs)
-
-
-def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Mapping[str, Any]) -> str:
-    """Says why a function does not take these arguments; "": it does, or what it takes is not known."""
-    try:
-        takes = inspect.signature(function, follow_wrapped=False)  # a decorator may give some itself
-    except (TypeError, ValueError):
-        return ""
-    try:
-        given_by_caller = [p for p in takes.parameters.values() if not _given_by_worker(p)]
-        takes.replace(parameters=given_by_caller).bind(*args, **named)
-    except TypeError as error:
-        return f"wrong arguments for {socket}{takes}: {error}"
-    return ""
-
-
 def check(part: Any, functions: Functions, comes_in: bool, path: str = "") -> None:
     """Raises Refused with the path of the first part that is wrong."""
     part = {"run": part} if isinstance(part, str) else part
-    if "segment" in part:
-        each = {"run": part["segment"], **_of_step(part), "spread": True}
-    elif isinstance(part.get("map"), str):
-        each = {"run": part["map"], **_of_step(part)}
-    else:
-        each = part.get("map")
-    own = {name: value for name, value in part.items() if name not in _OF_STEPS} if each is not None and each is not part.get("map") else part
-    reason = _wrong(own, path) or ("run" in part and _wrong_step(part, functions, comes_in))
+    part, each = _apart(part)
+    reason = _wrong(part, path) or ("run" in part and _wrong_step(part, functions, comes_in))
     if "map" in part and "over" not in part and not comes_in:
         reason = reason or "a map is over a list, and nothing comes in"
     if reason:
@@ -85,8 +45,15 @@ def check(part: Any, functions: Functions, comes_in: bool, path: str = "") -> No
             check(part[name], functions, True, at(path, name))
 
 
-def _of_step(part: Mapping[str, Any]) -> dict[str, Any]:
-    return {name: part[name] for name in _OF_STEPS if name in part}
+def _apart(part: dict[str, Any]) -> tuple[dict[str, Any], Any]:
+    """Parts a list from what it does for each element, whose options may stand beside its own. Other parts have no such."""
+    socket = part.get("segment", part.get("map"))
+    if not isinstance(socket, str):
+        return part, socket
+    each = {"run": socket, **{name: part[name] for name in _OF_STEPS if name in part}}
+    if "segment" in part:
+        each["spread"] = True
+    return {name: value for name, value in part.items() if name not in _OF_STEPS}, each
 
 
 def _wrong(part: Mapping[str, Any], path: str) -> str:

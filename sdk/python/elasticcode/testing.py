@@ -25,7 +25,7 @@ from contextvars import ContextVar, copy_context
 from types import ModuleType
 from typing import Any, Callable, NamedTuple, Union
 
-from . import _check, _values, _wire
+from . import _check, _signature, _values, _wire
 from ._check import at as _at
 from ._node import Node, node
 from .call import _local
@@ -103,14 +103,14 @@ class Local(_wire.Here):
     def _single(self, socket: str, args: list[Any], named: dict[str, Any]) -> Any:
         if socket not in self.functions:
             raise NotFound(f"there is no socket {socket}; there are: {', '.join(sorted(self.functions))}")
-        if reason := _check.misfit(self.functions[socket], socket, args, named):
+        if reason := _signature.misfit(self.functions[socket], socket, args, named):
             raise Refused(reason)
         return self._step(socket, args, named, "")
 
     def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
         running = _local.set({**self._run.get(), "FLOW_CALL": _wire.new_key(), "FLOW_SOCKET": socket, "path": path})
         try:
-            value = _check.call(self.functions[socket], args, named)
+            value = _signature.call(self.functions[socket], args, named)
             if inspect.iscoroutine(value):
                 value = _to_its_end(value)
             value, given = value if isinstance(value, _Given) else (value, _NOTHING)

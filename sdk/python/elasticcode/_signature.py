@@ -1,0 +1,45 @@
+"""How a worker holds arguments against a function, and calls it: for testing.local."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Mapping
+from typing import Any, Callable
+
+
+def _signature(function: Callable[..., Any]) -> inspect.Signature | None:
+    try:
+        return inspect.signature(function, follow_wrapped=False)  # a decorator may give some arguments itself
+    except (TypeError, ValueError):
+        return None
+
+
+def _of_worker(takes: inspect.Signature) -> list[str]:
+    return [p.name for p in takes.parameters.values() if p.name in ("plugs", "output") and p.kind in (p.POSITIONAL_OR_KEYWORD, p.KEYWORD_ONLY)]
+
+
+def _bind(takes: inspect.Signature, args: list[Any], named: Mapping[str, Any]) -> inspect.BoundArguments:
+    own = _of_worker(takes)
+    return takes.replace(parameters=[p for p in takes.parameters.values() if p.name not in own]).bind(*args, **named)
+
+
+def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Mapping[str, Any]) -> str:
+    """Says why a function does not take these arguments; "": it does, or what it takes is not known."""
+    if (takes := _signature(function)) is not None:
+        try:
+            _bind(takes, args, named)
+        except TypeError as error:
+            return f"wrong arguments for {socket}{takes}: {error}"
+    return ""
+
+
+def call(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any]) -> Any:
+    """Calls a function, with the dicts plugs and output if it takes them."""
+    takes = _signature(function)
+    if takes is None or not _of_worker(takes):
+        return function(*args, **named)
+    given = _bind(takes, args, named)
+    given.apply_defaults()
+    bound = takes.bind_partial()
+    bound.arguments.update({**given.arguments, **{name: {} for name in _of_worker(takes)}})
+    return function(*bound.args, **bound.kwargs)
