@@ -61,6 +61,16 @@ def sample(name):
     return Socket(SAMPLE + name)
 
 
+def flowcli(*args, env=None, input=None, check=True):
+    return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=check, capture_output=True)
+
+
+def until_two_wait(result):
+    end = time.monotonic() + 60
+    while len(result.awaits) < 2:
+        assert time.monotonic() < end, result.tree()
+
+
 def on_sample(part):
     """A tree of the golden file, whose sockets are those of the sample module."""
     if isinstance(part, str):
@@ -285,21 +295,18 @@ class Node(unittest.TestCase):
 
     def test_a_workflow_within_another_is_answered_and_rerun_by_it(self):
         def save(*parts):
-            tree = json.dumps({"name": "within", "pipeline": parts})
-            subprocess.run([str(BIN / "flowcli"), "workflow", "save", "-"], input=tree, text=True, check=True, capture_output=True)
+            flowcli("workflow", "save", "-", input=json.dumps({"name": "within", "pipeline": parts}))
 
         save("store.price", {"event": "approved"})
         sent = pipeline([sample("emit_one"), Socket("within").map()]).submit(["pen", "pen"])
-        while len(sent.awaits) < 2:
-            sent.wait_for("approved", 60)
+        until_two_wait(sent)
         self.assertRegex(sent.tree(), f"1.1.1 +waits for an answer: flowcli workflow answer {sent.id} approved --path 1.1.1")
         self.assertEqual((sent.logs("0"), sent.logs("1.0")), ("", "[1.0.0] pen\n"))
         self.assertRaisesRegex(ValueError, "2 parts wait for approved", sent.answer, "approved")
         sent.refuse("approved", "no", path="1.1.1")
         self.assertEqual(sent.exception(60).message, "no")
         again = sent.rerun()
-        while len(again.awaits) < 2:
-            again.wait_for("approved", 60)
+        until_two_wait(again)
         again.answer("approved", path="1.0.1")
         again.answer("approved")
         self.assertEqual((again.get(60), again.logs()), ([3, 3], ""))
@@ -311,9 +318,6 @@ class Node(unittest.TestCase):
             alone.rerun()
 
     def test_a_saved_workflow_keeps_its_place_and_is_answered_by_its_id(self):
-        def flowcli(*args, env=None, input=None):
-            return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=False, capture_output=True)
-
         for name, parts in (("below", [{"event": "signed"}, SAMPLE + "fail"]), ("above", ["store.price", {"run": "below", "input": False, "args": ["no"]}])):
             self.assertEqual(flowcli("workflow", "save", "-", input=json.dumps({"name": name, "pipeline": parts})).returncode, 0)
         flowcli("add", "user", "-n", "ann")
@@ -322,7 +326,7 @@ class Node(unittest.TestCase):
         sent = Socket("above").submit("pen")
         sent.wait_for("signed", 60)
         self.assertRaisesRegex(ValueError, "not what it waits for: signed at 1.0", sent.answer, "singed")
-        self.assertNotIn("signed", flowcli("workflow", "answer", sent.id, "other", env=ann).stderr)
+        self.assertNotIn("signed", flowcli("workflow", "answer", sent.id, "other", env=ann, check=False).stderr)
         self.assertIn("has its answer", flowcli("workflow", "answer", sent.id, "signed", env=ann).stderr)
         self.assertEqual(sent.exception(60).path, "1")
         inner = re.search(r"1 +below +failed.*workflow show ([0-9a-f-]+)", sent.tree()).group(1)
@@ -342,9 +346,6 @@ class Node(unittest.TestCase):
         self.assertEqual((again.exception(60).message, again.id == sent.id), ("because", False))
 
     def test_who_reruns_is_told_of_a_dead_letter_that_stays(self):
-        def flowcli(*args, env=None, input=None):
-            return subprocess.run([str(BIN / "flowcli"), *args], input=input, env=env, text=True, check=True, capture_output=True)
-
         def letters():
             return flowcli("ls", "dead", "-s", "fails_at_once").stdout
 
