@@ -3,15 +3,14 @@ import { useLive } from "../live/live";
 import { useLack } from "../look/act";
 import { Text } from "../look/text";
 import { State } from "../look/parts";
-import type { Part } from "./tree";
+import { lies, type Part } from "./tree";
 
 const most = 20;
 
 /** askedIn gives the events that are waited for in the members of a map, or in the workflow that a step has answered with. */
 export function askedIn(call: CallInfo, part: Part): Awaited[] {
   if (part.kind !== "map" && part.kind !== "segment" && part.kind !== "run") return [];
-  const lies = (awaited: Awaited, path: string) => !path || `${awaited.path ?? ""}.`.startsWith(`${path}.`);
-  return (call.awaits ?? []).filter((awaited) => lies(awaited, part.path) && !part.parts.some((other) => lies(awaited, other.path)));
+  return (call.awaits ?? []).filter((awaited) => lies(awaited.path, part.path) && !part.parts.some((other) => lies(awaited.path, other.path)));
 }
 
 /** AnswerButton is for whoever has sent the workflow, or has the right to its event. */

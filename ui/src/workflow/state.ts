@@ -1,6 +1,6 @@
 import type { CallInfo, PartInfo } from "../api/messages";
 import { ended } from "../look/call";
-import type { Part } from "./tree";
+import { lies, type Part } from "./tree";
 
 /** Outline is what the node tells of a workflow's parts, by path. Calls alone tell nothing of sleeps, nor why a part has no call. */
 export interface Outline {
@@ -28,7 +28,7 @@ export function outlineOf(parts: PartInfo[]): Outline {
 /** stateOf gives what became of a part, whose own call and those of all in it are given; empty: it is not known. */
 export function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[], outline: Outline): string {
   const told = outline.of.get(part.path);
-  if (!own?.error && call.awaits?.some((a) => !part.path || `${a.path}.`.startsWith(`${part.path}.`))) return "waiting";
+  if (!own?.error && call.awaits?.some((a) => lies(a.path, part.path))) return "waiting";
   if (own) return told === "taken over" ? told : (own.state ?? "");
   if (!part.path) return call.state ?? "";
   if (inner.some((step) => !ended(step.state))) return "running";

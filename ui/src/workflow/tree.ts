@@ -56,6 +56,8 @@ export function membersOf(part: Part, steps: CallInfo[]): CallInfo[] {
   return steps.filter((step) => step.path?.startsWith(begin) && form.test(step.path.slice(begin.length)));
 }
 
+/** lies says that a path is that of a part, or of something in it. All lies in the root. */
+export const lies = (path: string | undefined, around: string | undefined): boolean => !around || `${path ?? ""}.`.startsWith(`${around}.`);
+
 /** under gives the steps of a part and of all in it. */
-export const under = (part: Part, steps: CallInfo[]): CallInfo[] =>
-  part.path ? steps.filter((step) => step.path === part.path || step.path?.startsWith(`${part.path}.`)) : steps;
+export const under = (part: Part, steps: CallInfo[]): CallInfo[] => steps.filter((step) => lies(step.path, part.path));

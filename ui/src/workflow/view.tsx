@@ -10,7 +10,7 @@ import { href, Link } from "../place";
 import { AnswerButton, Asked, askedIn } from "./asked";
 import { AnswerDialog, RerunDialog } from "./dialogs";
 import { outlineOf, stateOf, type Outline } from "./state";
-import { membersOf, stepsOf, treeOf, under, type Part } from "./tree";
+import { lies, membersOf, stepsOf, treeOf, under, type Part } from "./tree";
 
 const most = 1000;
 
@@ -164,7 +164,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
         </td>
       </tr>
       <Asked call={call} of={asked} depth={depth + 1} answer={answer} />
-      {members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => `${a.path}.`.startsWith(`${member.path}.`)))).slice(0, 10).map((member) => (
+      {members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => lies(a.path, member.path)))).slice(0, 10).map((member) => (
         <tr key={member.id} className="member">
           <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }}>
             <span className="kind">{member.path}</span>
