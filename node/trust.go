@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/elasticcode/flow/api"
 	"github.com/elasticcode/flow/cluster/identity"
@@ -305,6 +304,3 @@ func (n *Node) publicAddresses() []string {
 
 // maxInviters bounds the addresses in an invite, which people copy.
 const maxInviters = 3
-
-// accessPause is how long a change of the network's access waits before it is tried again.
-const accessPause = time.Second

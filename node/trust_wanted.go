@@ -10,6 +10,9 @@ import (
 	"github.com/elasticcode/flow/model"
 )
 
+// accessPause is how long a change of the network's access waits before it is tried again.
+const accessPause = time.Second
+
 // wantedAccess is what the network is to become; "": what it is.
 func (n *Node) wantedAccess() string {
 	if n.config.Access == "" && n.place.directory.Identity().Closing {
