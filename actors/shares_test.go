@@ -30,7 +30,7 @@ func TestSharesOfFullMailboxesFollowWeights(t *testing.T) {
 					ran[of[id]]++
 				}
 				real.mu.Unlock()
-				if share := float64(ran["heavy"]) / float64(ran["light"]); share < 2 || share > 4 { // calls of 2 ms are few in a turn: 2.3 to 3
+				if share := float64(ran["heavy"]) / float64(ran["light"]); share < 2.7 || share > 3.3 { // a turn more or less
 					t.Errorf("a weight of 30 beside one of 10 gave %d calls beside %d, want three times as many", ran["heavy"], ran["light"])
 				}
 				if busy := time.Duration(ran["heavy"]+ran["light"]) * test.took; busy < test.within*3/4 {

@@ -112,15 +112,17 @@ func (s *slot) leaveCPU(c actor.Context) {
 }
 
 // learn notes how soon a call has come after the last one here had ended. From a full mailbox
-// it comes at once; where calls are few, no CPU is to be kept for the next.
+// it comes at once; where calls are few, no CPU is to be kept for the next. It learns while calls
+// are left here too, or the first one that is a little late would cost the slot its turn.
 func (s *slot) learn() {
-	if s.emptied.IsZero() {
+	if s.finished.IsZero() {
 		return
 	}
-	if s.nextIn = time.Since(s.emptied); s.nextIn > onTheWay {
+	// Within one tick of the clock is soon, too.
+	if s.nextIn = max(time.Since(s.finished), 1); s.nextIn > onTheWay {
 		s.nextIn = 0
 	}
-	s.emptied = time.Time{}
+	s.finished = time.Time{}
 }
 
 // passOn lets who waits for a CPU have this one, when it is its turn: nothing more is

@@ -126,10 +126,7 @@ func (s *slot) finish(c actor.Context, m *done) {
 	s.life.calls.Add(int64(len(m.some)))
 	s.worn = m.worn
 	s.renew(c)
-	s.since = now
-	if len(s.queue) == 0 {
-		s.emptied = now
-	}
+	s.since, s.finished = now, now
 	s.unlend(c)
 	s.passOn(c)
 	s.endAborted(c)
