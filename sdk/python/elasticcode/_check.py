@@ -100,6 +100,14 @@ def _wrong_step(part: Mapping[str, Any], functions: Functions, comes_in: bool) -
     return misfit(functions[socket], socket, [None] * (comes_in and takes_input) + list(part.get("args", ())), part.get("named", {}))
 
 
+def keys_are_texts(result: Any) -> None:
+    """Raises Refused for a dict that json would write, and a worker does not (flow_runner/results.py)."""
+    if isinstance(result, dict) and (wrong := [key for key in result if not isinstance(key, str)]):
+        raise Refused(f"the result has the key {wrong[0]!r}, and keys of JSON are texts")
+    for inner in result.values() if isinstance(result, dict) else result if isinstance(result, (list, tuple)) else ():
+        keys_are_texts(inner)
+
+
 def _within(value: Any, least: int, most: int) -> bool:
     return isinstance(value, int) and least <= value <= most
 

@@ -15,7 +15,9 @@ import os
 import sys
 from collections.abc import Sequence
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, overload
+from functools import partial
+from types import FunctionType
+from typing import TYPE_CHECKING, Any, Callable, NoReturn, Protocol, TypeVar, overload
 
 from .errors import Refused
 
@@ -24,6 +26,8 @@ if TYPE_CHECKING:
 
 F = TypeVar("F", bound=Callable[..., Any])
 _SETTINGS = ("retries", "retry_delay", "no_retry", "timelimit", "rate", "ordered", "cron", "timezone", "interval", "missed", "overlap", "description")
+# What people call on a task of Celery, and what a Socket has in its place.
+_OF_CELERY = {"delay": "submit", "apply_async": "submit", "s": "step", "si": "step_without_input"}
 
 # The call that testing.local runs: the variables that a worker would set, and what the network would say of it.
 _local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
@@ -62,11 +66,22 @@ def task(function: Any = None, /, *, convert: bool = False, **settings: Any) -> 
     """
     if unknown := settings.keys() - _SETTINGS:
         raise TypeError(f"@task has no setting {min(unknown)}; there are: convert, {', '.join(_SETTINGS)}")
-    if not convert:
-        return function if function is not None else lambda it: it
-    from ._convert import converting  # which takes long to import
 
-    return converting(function) if function is not None else converting
+    def mark(function: Any) -> Any:
+        if convert:
+            from ._convert import converting  # which takes long to import
+
+            function = converting(function)
+        if isinstance(function, FunctionType):
+            for name, ours in _OF_CELERY.items():
+                vars(function).setdefault(name, partial(_not_here, function.__name__, name, ours))
+        return function
+
+    return mark if function is None else mark(function)
+
+
+def _not_here(function: str, name: str, ours: str, /, *_: Any, **__: Any) -> NoReturn:
+    raise Refused(f"@task leaves {function} a plain function, without {name}(…): write Socket({function}).{ours}(…)")
 
 
 class Call:

@@ -323,6 +323,10 @@ class Result(Generic[R]):
             else:
                 raise error or Refused(f"workflow {self.id} has finished, and waits for no {event}")
 
+    def question(self, event: str, *, path: str = "") -> Any:
+        """What came into an event that it waits for: that which is to be answered."""
+        return _values.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"])
+
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
         """Answers an event that it waits for (see wait_for); path names the part if several wait for the same one."""
         if not isinstance(event, str):

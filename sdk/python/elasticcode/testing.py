@@ -71,8 +71,19 @@ class Local(_wire.Here):
         super().__init__()
         self.functions, self.events = functions, events
         self._run: ContextVar[dict[str, str]] = ContextVar("run")  # what the steps of the present call have in common
+        self._keyed: dict[str, tuple[list[Any], dict[str, Any]]] = {}  # what was sent with a key, and how it ended
 
     def call(self, request: Mapping[str, Any]) -> dict[str, Any]:
+        if "key" not in request:
+            return self._call(request)
+        key, content = request["key"], [request.get(field) for field in ("socket", "workflow", "data", "positional", "named")]
+        if key not in self._keyed:
+            self._keyed[key] = content, self._call(request)
+        if self._keyed[key][0] != content:
+            raise Refused(f"the key {key} was used for another call")
+        return dict(self._keyed[key][1])
+
+    def _call(self, request: Mapping[str, Any]) -> dict[str, Any]:
         answer: dict[str, Any] = {"id": _wire.new_key(), "attempts": 1}
         run = self._run.set({"FLOW_TRACKING": answer["id"], "FLOW_ATTEMPT": "1", "flowparent": answer["id"] if "workflow" in request else ""})
         try:
@@ -115,6 +126,7 @@ class Local(_wire.Here):
                 value = _to_its_end(value)
             value, given = value if isinstance(value, _Given) else (value, _NOTHING)
             text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
+            _check.keys_are_texts(value)
         except Exception as error:
             raise _Failed(_name(type(error)), str(error), path, error) from None
         finally:
@@ -280,7 +292,7 @@ def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[.
         return {f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}
     if isinstance(given, (list, tuple)):
         found: dict[str, Callable[..., Any]] = {}
-        for each in given:
+        for each in sorted(given, key=lambda each: isinstance(each, Mapping)):  # stand-ins last
             more = _by_socket(each)
             if isinstance(each, Mapping):
                 _warn_of_typos(more, found)
@@ -316,7 +328,7 @@ def _kind(value: Any) -> str:
 def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any] | None = None) -> Iterator[Local]:
     """Runs what is sent within it in this process, with these functions behind the sockets, and these answers to events.
 
-    functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which later ones count.
+    functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which dicts go before the rest.
     In a dict, a tree stands for a saved workflow.
     """
     if not isinstance(events, (Mapping, type(None))):

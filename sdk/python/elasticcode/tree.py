@@ -10,11 +10,12 @@ from __future__ import annotations
 import inspect
 import os
 import re
+import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from . import _batch, _guesses, _values
+from . import _batch, _guesses, _input, _values
 from .errors import Refused
 from .result import Result
 
@@ -66,6 +67,14 @@ def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
     return iter(over)
 
 
+def _outside() -> int:
+    """The stacklevel for a warning of the caller that names the first line outside this package."""
+    frame, level = sys._getframe(1), 1
+    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    return level
+
+
 def _documents(parts: Iterable[Part]) -> list[dict[str, Any]]:
     if isinstance(parts, (Sockets, Tree, Mapping, str)):
         raise Refused(f"the parts of a workflow stand in a list, [first, second], and {parts!r} is none")
@@ -90,11 +99,17 @@ class Tree(Generic[R]):
             request["key"] = str(key)
         if given:
             request["data"] = _values.encode(given[0])
+            if not _input.is_used(self.document):
+                warnings.warn("no part gets the value that is given: the tree begins with its own, as map(elements) and step_without_input(…) do", stacklevel=_outside())
         return _batch.send(request)
 
     @_guesses.advises(_guesses.FOR_SENDING)
     def run(self, *given: Any, key: str | None = None) -> R:
         return self.submit(*given, key=key).get()
+
+    def with_input(self, value: Any) -> Tree[R]:
+        """The same with the value that its first part gets written in, as a function that answers with it needs it."""
+        return Tree(_input.written_in(self.document, _values.decode(_values.encode(value))))
 
     def then(self, part: Part) -> Tree[Any]:
         """The same with a part behind it, which gets its result. Calling a tree with a part does so and sends it."""

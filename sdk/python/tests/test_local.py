@@ -9,6 +9,7 @@ import sys
 import threading
 import typing
 import unittest
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from pathlib import Path
@@ -55,6 +56,7 @@ def plain(value):
 
 class Trees(unittest.TestCase):
     def test_golden_file(self):
+        warnings.filterwarnings("ignore", "no part gets the value")
         for case in GOLDEN["cases"]:
             refused = {name: testing.Refusal(reason) for name, reason in case.get("refused", {}).items()}
             with self.subTest(case["name"]), testing.local(FUNCTIONS, {**case.get("answers", {}), **refused}):
@@ -80,6 +82,7 @@ class Trees(unittest.TestCase):
             self.assertEqual(tree.document, cases[name], name)
 
     def test_what_a_node_refuses_is_refused(self):
+        warnings.filterwarnings("ignore", "no part gets the value")
         of_documents = ("no kind", "two kinds", "an unknown field", "a field of another kind", "a number is no part", "no list", "arguments that are no list")
         for case in GOLDEN["refused"]:
             if case["name"] in of_documents:  # no builder writes these
@@ -245,8 +248,46 @@ class Calls(unittest.TestCase):
 
         self.assertIs(task(clean), clean)
         self.assertIs(task(retries=3, retry_delay="60s", no_retry=[ValueError])(clean), clean)
+        self.assertRaisesRegex(Refused, r"write Socket\(clean\)\.submit\(", clean.delay, [], name="a")
+        self.assertRaisesRegex(Refused, r"write Socket\(clean\)\.step\(", task(convert=True)(clean).s)
         with self.assertRaisesRegex(Refused, "no call runs in this process"):
             this_call()
+
+    def test_a_key_runs_once(self):
+        ran = []
+        with testing.local({"note": ran.append}):
+            note = Socket("note")
+            for _ in range(2):
+                note.options(key="a")(1), note.step().run(2, key="b")
+            self.assertRaisesRegex(Refused, "used for another call", note.options(key="a"), 3)
+        self.assertEqual(ran, [1, 2])
+
+    def test_a_stand_in_counts_wherever_it_stands(self):
+        with testing.local([{"pyfi.processors.sample.do_this": lambda _: "stand-in"}, sample]):
+            self.assertEqual(Socket(sample.do_this)("x"), "stand-in")
+
+    def test_a_result_has_texts_as_keys(self):
+        with testing.local({"count": lambda: [{"by": {2026: 1}}]}):
+            self.assertRaisesRegex(RemoteError, "has the key 2026", Socket("count"))
+
+    def test_a_value_that_no_part_gets_is_warned_of(self):
+        with testing.local(FUNCTIONS), self.assertWarnsRegex(UserWarning, "no part gets the value") as caught:
+            Socket("do_something").map(["test"]).run(["real"])
+        self.assertEqual(caught.filename, __file__)
+
+    def test_a_value_that_is_written_in_gives_what_it_gives_when_it_comes_in(self):
+        written = 0
+        for case in GOLDEN["cases"]:
+            if "input" in case and "result" in case and not any(word in json.dumps(case["tree"]) for word in ("event", "or_else")):
+                with self.subTest(case["name"]), testing.local(FUNCTIONS):
+                    try:
+                        tree = Tree(case["tree"]).with_input(case["input"])
+                    except Refused as refusal:
+                        self.assertIn("only steps and maps", str(refusal))
+                        continue
+                    self.assertEqual(plain(tree.run()), case["result"])
+                    written += 1
+        self.assertGreater(written, 8)
 
     def test_bad_values_name_their_type(self):
         with testing.local(FUNCTIONS):

@@ -236,10 +236,12 @@ class Node(unittest.TestCase):
         sent = pipeline([event("first"), event("second")]).submit(1)
         self.assertRaisesRegex(TimeoutError, "has not come to the event second", sent.wait_for, "second", "20ms")
         sent.wait_for("first")
+        self.assertEqual(sent.question("first"), 1)
         sent.refuse("first", "too late")
         self.assertRaisesRegex(RemoteError, "too late", sent.wait_for, "second")
 
     def test_trees_give_what_the_golden_file_says(self):
+        warnings.filterwarnings("ignore", "no part gets the value")
         for case in json.loads((ROOT / "messages/tree/testdata/trees.json").read_text("utf-8"))["cases"]:
             with self.subTest(case["name"]):
                 sent = Tree(on_sample(case["tree"])).submit(*([case["input"]] if "input" in case else []))
