@@ -85,9 +85,10 @@ var methods = map[string]Rule{
 	tasks + "EditDead":    asks(func(m *messages.EditDeadRequest) []Need { return sendAgain(m.Id) }),
 	tasks + "RedriveDead": asks(redrive),
 
-	steers + "Get":     call[*messages.GetWorkflowRequest](readSocket),
-	steers + "Members": call[*messages.MembersRequest](readSocket),
-	steers + "Check":   asks(run),
+	steers + "Get":         call[*messages.GetWorkflowRequest](readSocket),
+	steers + "GetQuestion": call[*messages.QuestionRequest](readSocket),
+	steers + "Members":     call[*messages.MembersRequest](readSocket),
+	steers + "Check":       asks(run),
 
 	steers + "Rerun":  asks(func(m *messages.RerunRequest) []Need { return sendAgain(m.Id) }),
 	steers + "Pause":  call[*messages.SteerRequest](CancelTask),

@@ -96,6 +96,12 @@ func (c *Client) GetWorkflow(ctx context.Context, m *messages.GetWorkflowRequest
 	return Ask(ctx, c, messagesconnect.WorkflowsClient.Get, m)
 }
 
+// GetQuestion gives what came into an event that a workflow waits for. Errors: NotFound, Conflict (it does not wait
+// for that event, or several parts do), Unavailable.
+func (c *Client) GetQuestion(ctx context.Context, m *messages.QuestionRequest) (*messages.Question, error) {
+	return Ask(ctx, c, messagesconnect.WorkflowsClient.GetQuestion, m)
+}
+
 // CheckWorkflow refuses a request that Workflow has made as Submit would, or gives its tree. Nothing is
 // stored, and nothing runs.
 func (c *Client) CheckWorkflow(ctx context.Context, m *messages.RunRequest) (*messages.WorkflowInfo, error) {

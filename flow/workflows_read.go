@@ -8,7 +8,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Workflow tells how far a workflow is, or which members of its result there are. A call whose
+// Workflow tells how far a workflow is, which members of its result there are, or what came into an event. A call whose
 // function has answered with a workflow stands for that workflow. Of other calls it tells the state alone.
 func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStanding, error) {
 	id := messages.CallIDFrom(q.GetId())
@@ -22,6 +22,8 @@ func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStandi
 	}
 	switch place, ok := call.Find(view, id); {
 	case !ok || !workflow.Readable(view, place.Seq):
+	case q.Question != nil:
+		standing.Question = workflow.Question(view, place.Seq, *q.Question)
 	case !q.Members:
 		standing.Progress, standing.ToCome = workflow.Progress(view, place.Seq)
 	case c.State != messages.CallState_FINISHED: // else its result has all members

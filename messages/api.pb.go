@@ -238,6 +238,110 @@ func (x *PartInfo) GetCounts() map[string]uint32 {
 	return nil
 }
 
+type QuestionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`       // of a workflow, or of a call whose function answers with one
+	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"` // its name
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`   // of the part, if several wait for that event
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QuestionRequest) Reset() {
+	*x = QuestionRequest{}
+	mi := &file_messages_api_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuestionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuestionRequest) ProtoMessage() {}
+
+func (x *QuestionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuestionRequest.ProtoReflect.Descriptor instead.
+func (*QuestionRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *QuestionRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *QuestionRequest) GetEvent() string {
+	if x != nil {
+		return x.Event
+	}
+	return ""
+}
+
+func (x *QuestionRequest) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+type Question struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"` // JSON text; null: nothing came in
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Question) Reset() {
+	*x = Question{}
+	mi := &file_messages_api_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Question) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Question) ProtoMessage() {}
+
+func (x *Question) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Question.ProtoReflect.Descriptor instead.
+func (*Question) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Question) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 type MembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`            // of a workflow, or of a call whose function answers with one
@@ -249,7 +353,7 @@ type MembersRequest struct {
 
 func (x *MembersRequest) Reset() {
 	*x = MembersRequest{}
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -261,7 +365,7 @@ func (x *MembersRequest) String() string {
 func (*MembersRequest) ProtoMessage() {}
 
 func (x *MembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -274,7 +378,7 @@ func (x *MembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
 func (*MembersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{3}
+	return file_messages_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MembersRequest) GetId() string {
@@ -308,7 +412,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +424,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +437,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{4}
+	return file_messages_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MembersResponse) GetMembers() []*ListMember {
@@ -361,7 +465,7 @@ type ListMember struct {
 
 func (x *ListMember) Reset() {
 	*x = ListMember{}
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -373,7 +477,7 @@ func (x *ListMember) String() string {
 func (*ListMember) ProtoMessage() {}
 
 func (x *ListMember) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -386,7 +490,7 @@ func (x *ListMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMember.ProtoReflect.Descriptor instead.
 func (*ListMember) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{5}
+	return file_messages_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListMember) GetIndex() uint32 {
@@ -417,7 +521,7 @@ type RerunRequest struct {
 
 func (x *RerunRequest) Reset() {
 	*x = RerunRequest{}
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +533,7 @@ func (x *RerunRequest) String() string {
 func (*RerunRequest) ProtoMessage() {}
 
 func (x *RerunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +546,7 @@ func (x *RerunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunRequest.ProtoReflect.Descriptor instead.
 func (*RerunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{6}
+	return file_messages_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RerunRequest) GetId() string {
@@ -497,7 +601,7 @@ type SteerRequest struct {
 
 func (x *SteerRequest) Reset() {
 	*x = SteerRequest{}
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +613,7 @@ func (x *SteerRequest) String() string {
 func (*SteerRequest) ProtoMessage() {}
 
 func (x *SteerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +626,7 @@ func (x *SteerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SteerRequest.ProtoReflect.Descriptor instead.
 func (*SteerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{7}
+	return file_messages_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SteerRequest) GetId() string {
@@ -554,7 +658,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -566,7 +670,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -579,7 +683,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{8}
+	return file_messages_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AnswerRequest) GetId() string {
@@ -643,7 +747,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +759,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +772,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{9}
+	return file_messages_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -711,7 +815,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -723,7 +827,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -736,7 +840,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{10}
+	return file_messages_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -851,7 +955,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +967,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +980,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{11}
+	return file_messages_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -938,7 +1042,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1054,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1067,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{12}
+	return file_messages_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -1042,7 +1146,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1158,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1171,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{13}
+	return file_messages_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -1121,7 +1225,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1133,7 +1237,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1146,7 +1250,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{14}
+	return file_messages_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -1217,7 +1321,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1333,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1346,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{15}
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -1284,7 +1388,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1400,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1413,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{16}
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -1338,7 +1442,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1454,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1467,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -1406,7 +1510,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1522,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1535,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -1480,7 +1584,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1596,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1609,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Gate) GetSocket() string {
@@ -1577,7 +1681,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1693,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1706,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -1650,7 +1754,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1766,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1779,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -1707,7 +1811,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1823,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1836,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -1779,7 +1883,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1895,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1908,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -1827,7 +1931,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +1943,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +1956,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -1900,7 +2004,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1912,7 +2016,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +2029,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -1952,7 +2056,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1964,7 +2068,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1977,7 +2081,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -2003,7 +2107,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2119,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2132,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -2050,7 +2154,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2062,7 +2166,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2075,7 +2179,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -2152,7 +2256,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2268,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2281,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CallInfo) GetId() string {
@@ -2499,7 +2603,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2511,7 +2615,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2524,7 +2628,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -2554,7 +2658,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2670,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2683,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -2627,7 +2731,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2639,7 +2743,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2652,7 +2756,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -2683,7 +2787,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2799,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2812,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -2755,7 +2859,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2871,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2884,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -2800,7 +2904,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2916,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +2929,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -2854,7 +2958,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2970,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2983,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -2919,7 +3023,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3035,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3048,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -2965,7 +3069,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3081,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3094,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -3018,7 +3122,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3134,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3147,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -3076,7 +3180,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3192,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3205,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -3124,7 +3228,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3136,7 +3240,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3149,7 +3253,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Redriven) GetId() string {
@@ -3189,7 +3293,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3305,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3318,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -3233,7 +3337,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3349,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3362,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -3291,7 +3395,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3303,7 +3407,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3316,7 +3420,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -3436,7 +3540,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3552,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3565,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Sight) GetOwner() string {
@@ -3499,7 +3603,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3511,7 +3615,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3524,7 +3628,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -3590,7 +3694,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3602,7 +3706,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3615,7 +3719,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -3708,7 +3812,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3824,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3837,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -3780,7 +3884,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +3896,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +3909,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -3830,7 +3934,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3946,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3959,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -3918,7 +4022,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3930,7 +4034,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3943,7 +4047,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -3978,7 +4082,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4094,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4107,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -4046,7 +4150,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4058,7 +4162,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4071,7 +4175,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -4150,7 +4254,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4266,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4175,7 +4279,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -4225,7 +4329,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4237,7 +4341,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4250,7 +4354,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -4291,7 +4395,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4407,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4316,7 +4420,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -4346,7 +4450,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4358,7 +4462,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4371,7 +4475,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -4398,7 +4502,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4410,7 +4514,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4423,7 +4527,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -4450,7 +4554,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4566,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4579,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -4501,7 +4605,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4617,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4526,7 +4630,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -4561,7 +4665,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4573,7 +4677,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4586,7 +4690,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -4725,7 +4829,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4841,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4854,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -4855,7 +4959,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4867,7 +4971,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4880,7 +4984,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -4931,7 +5035,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5047,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5060,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -5098,7 +5202,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5110,7 +5214,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5123,7 +5227,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -5175,7 +5279,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5291,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5304,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -5246,7 +5350,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5258,7 +5362,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5271,7 +5375,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 type NetworkInfo struct {
@@ -5299,7 +5403,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5311,7 +5415,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5324,7 +5428,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -5452,7 +5556,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5464,7 +5568,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5477,7 +5581,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -5573,7 +5677,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +5689,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +5702,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -5635,7 +5739,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5647,7 +5751,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5660,7 +5764,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Explanation) GetId() string {
@@ -5780,7 +5884,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5792,7 +5896,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5805,7 +5909,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -5859,7 +5963,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5871,7 +5975,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5884,7 +5988,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Notice) GetChannel() string {
@@ -5995,7 +6099,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6007,7 +6111,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6020,7 +6124,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -6047,7 +6151,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6163,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6176,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -6099,7 +6203,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6111,7 +6215,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6124,7 +6228,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -6152,7 +6256,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6268,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6281,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -6215,7 +6319,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6227,7 +6331,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6240,7 +6344,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -6290,7 +6394,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6302,7 +6406,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6315,7 +6419,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -6350,7 +6454,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6362,7 +6466,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6375,7 +6479,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -6395,7 +6499,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6407,7 +6511,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6420,7 +6524,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -6446,7 +6550,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6458,7 +6562,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6471,7 +6575,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -6489,7 +6593,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6605,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6618,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 type ResumeRequest struct {
@@ -6525,7 +6629,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6537,7 +6641,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6550,7 +6654,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 type FinishUpgradeRequest struct {
@@ -6561,7 +6665,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6573,7 +6677,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6586,7 +6690,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 type LoginRequest struct {
@@ -6603,7 +6707,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6615,7 +6719,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6628,7 +6732,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -6686,7 +6790,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6698,7 +6802,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6711,7 +6815,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Credential) GetToken() string {
@@ -6750,7 +6854,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6762,7 +6866,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6775,7 +6879,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 type Identity struct {
@@ -6794,7 +6898,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6806,7 +6910,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6819,7 +6923,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Identity) GetUser() string {
@@ -6889,7 +6993,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6901,7 +7005,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6914,7 +7018,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -6949,7 +7053,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6961,7 +7065,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6974,7 +7078,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -7011,7 +7115,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7023,7 +7127,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7036,7 +7140,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -7084,7 +7188,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7096,7 +7200,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7109,7 +7213,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -7136,7 +7240,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7148,7 +7252,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7161,7 +7265,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -7186,7 +7290,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7198,7 +7302,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7211,7 +7315,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 type CheckClosingResponse struct {
@@ -7228,7 +7332,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7240,7 +7344,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7253,7 +7357,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -7311,7 +7415,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7323,7 +7427,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7336,7 +7440,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -7378,7 +7482,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7390,7 +7494,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7403,7 +7507,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -7434,7 +7538,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7446,7 +7550,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7459,7 +7563,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -7514,7 +7618,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7526,7 +7630,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7539,7 +7643,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -7564,7 +7668,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7576,7 +7680,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7589,7 +7693,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 type RotateResponse struct {
@@ -7602,7 +7706,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7614,7 +7718,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7627,7 +7731,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -7653,7 +7757,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7665,7 +7769,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7678,7 +7782,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -7698,7 +7802,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7710,7 +7814,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7723,7 +7827,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -7750,7 +7854,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7762,7 +7866,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7775,7 +7879,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -7801,7 +7905,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7813,7 +7917,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7826,7 +7930,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -7846,7 +7950,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7858,7 +7962,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7871,7 +7975,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -7897,7 +8001,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7909,7 +8013,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7922,7 +8026,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -7947,7 +8051,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7959,7 +8063,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7972,7 +8076,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -8039,7 +8143,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8051,7 +8155,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8064,7 +8168,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -8175,7 +8279,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8187,7 +8291,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8200,7 +8304,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -8231,7 +8335,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8243,7 +8347,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8256,7 +8360,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -8295,7 +8399,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8307,7 +8411,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8320,7 +8424,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 // NetworkRates compares the partitions' counters with what the answering node read when it was asked
@@ -8338,7 +8442,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8350,7 +8454,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8363,7 +8467,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -8417,7 +8521,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8429,7 +8533,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8442,7 +8546,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -8505,7 +8609,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8517,7 +8621,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8530,7 +8634,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -8565,7 +8669,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8577,7 +8681,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8590,7 +8694,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -8626,7 +8730,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8638,7 +8742,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8651,7 +8755,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -8693,7 +8797,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8705,7 +8809,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8718,7 +8822,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -8791,7 +8895,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8803,7 +8907,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8816,7 +8920,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -8876,7 +8980,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8888,7 +8992,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8901,7 +9005,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -8966,7 +9070,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8978,7 +9082,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8991,7 +9095,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -9025,7 +9129,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9037,7 +9141,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9050,7 +9154,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -9078,7 +9182,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9090,7 +9194,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9103,7 +9207,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -9135,7 +9239,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9147,7 +9251,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9160,7 +9264,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 type DescribeResponse struct {
@@ -9172,7 +9276,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9184,7 +9288,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9197,7 +9301,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -9218,7 +9322,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9230,7 +9334,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9243,7 +9347,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *TableInfo) GetName() string {
@@ -9279,7 +9383,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9291,7 +9395,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9304,7 +9408,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -9344,7 +9448,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9356,7 +9460,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9369,7 +9473,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -9390,7 +9494,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9402,7 +9506,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9415,7 +9519,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -9450,7 +9554,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9462,7 +9566,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9475,7 +9579,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -9516,7 +9620,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9528,7 +9632,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9541,7 +9645,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -9608,7 +9712,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9620,7 +9724,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9633,7 +9737,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 type ListFlowsResponse struct {
@@ -9646,7 +9750,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9658,7 +9762,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9671,7 +9775,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -9701,7 +9805,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9713,7 +9817,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9726,7 +9830,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -9774,7 +9878,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9786,7 +9890,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9799,7 +9903,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -9825,7 +9929,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9837,7 +9941,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9850,7 +9954,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -9869,7 +9973,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9881,7 +9985,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9894,7 +9998,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -9916,7 +10020,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9928,7 +10032,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9941,7 +10045,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Commit) GetHash() string {
@@ -9982,7 +10086,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9994,7 +10098,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10007,7 +10111,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -10033,7 +10137,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10045,7 +10149,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10058,7 +10162,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -10078,7 +10182,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10090,7 +10194,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10103,7 +10207,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -10132,7 +10236,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10144,7 +10248,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10157,7 +10261,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -10191,7 +10295,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10203,7 +10307,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10216,7 +10320,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -10236,7 +10340,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10248,7 +10352,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10261,7 +10365,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -10301,7 +10405,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06counts\x18\x06 \x03(\v2\x1d.flow.v1.PartInfo.CountsEntryR\x06counts\x1a9\n" +
 	"\vCountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"P\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"K\n" +
+	"\x0fQuestionRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05event\x18\x02 \x01(\tR\x05event\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\" \n" +
+	"\bQuestion\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\tR\x05value\"P\n" +
 	"\x0eMembersRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\fR\x05known\x12\x18\n" +
@@ -11186,12 +11296,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Join\x12\x14.flow.v1.JoinRequest\x1a\x15.flow.v1.JoinResponse\x12B\n" +
 	"\tListAudit\x12\x19.flow.v1.ListAuditRequest\x1a\x1a.flow.v1.ListAuditResponse\x129\n" +
 	"\x06Rotate\x12\x16.flow.v1.RotateRequest\x1a\x17.flow.v1.RotateResponse\x12K\n" +
-	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\x8e\x03\n" +
+	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\xca\x03\n" +
 	"\tWorkflows\x127\n" +
 	"\x05Rerun\x12\x15.flow.v1.RerunRequest\x1a\x17.flow.v1.SubmitResponse\x121\n" +
 	"\x05Pause\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x122\n" +
 	"\x06Resume\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x123\n" +
-	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo\x129\n" +
+	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo\x12:\n" +
+	"\vGetQuestion\x12\x18.flow.v1.QuestionRequest\x1a\x11.flow.v1.Question\x129\n" +
 	"\x03Get\x12\x1b.flow.v1.GetWorkflowRequest\x1a\x15.flow.v1.WorkflowInfo\x123\n" +
 	"\x05Check\x12\x13.flow.v1.RunRequest\x1a\x15.flow.v1.WorkflowInfo\x12<\n" +
 	"\aMembers\x12\x17.flow.v1.MembersRequest\x1a\x18.flow.v1.MembersResponse2\x84\x01\n" +
@@ -11215,413 +11326,417 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 150)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 152)
 var file_messages_api_proto_goTypes = []any{
 	(*GetWorkflowRequest)(nil),     // 0: flow.v1.GetWorkflowRequest
 	(*WorkflowInfo)(nil),           // 1: flow.v1.WorkflowInfo
 	(*PartInfo)(nil),               // 2: flow.v1.PartInfo
-	(*MembersRequest)(nil),         // 3: flow.v1.MembersRequest
-	(*MembersResponse)(nil),        // 4: flow.v1.MembersResponse
-	(*ListMember)(nil),             // 5: flow.v1.ListMember
-	(*RerunRequest)(nil),           // 6: flow.v1.RerunRequest
-	(*SteerRequest)(nil),           // 7: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),          // 8: flow.v1.AnswerRequest
-	(*Position)(nil),               // 9: flow.v1.Position
-	(*RunRequest)(nil),             // 10: flow.v1.RunRequest
-	(*SubmitResponse)(nil),         // 11: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),     // 12: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),    // 13: flow.v1.SubmitBatchResponse
-	(*PublishRequest)(nil),         // 14: flow.v1.PublishRequest
-	(*PublishResponse)(nil),        // 15: flow.v1.PublishResponse
-	(*PublishedCall)(nil),          // 16: flow.v1.PublishedCall
-	(*StreamRequest)(nil),          // 17: flow.v1.StreamRequest
-	(*StreamResponse)(nil),         // 18: flow.v1.StreamResponse
-	(*Gate)(nil),                   // 19: flow.v1.Gate
-	(*GateInput)(nil),              // 20: flow.v1.GateInput
-	(*ResultRequest)(nil),          // 21: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),         // 22: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),        // 23: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),         // 24: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),      // 25: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),     // 26: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),    // 27: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),          // 28: flow.v1.CancelledCall
-	(*CallInfo)(nil),               // 29: flow.v1.CallInfo
-	(*Progress)(nil),               // 30: flow.v1.Progress
-	(*ListDeadRequest)(nil),        // 31: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),       // 32: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),               // 33: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),         // 34: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),        // 35: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),       // 36: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),      // 37: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),            // 38: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),     // 39: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),    // 40: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),               // 41: flow.v1.Redriven
-	(*DropDeadRequest)(nil),        // 42: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),       // 43: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),       // 44: flow.v1.ListCallsRequest
-	(*Sight)(nil),                  // 45: flow.v1.Sight
-	(*ListCallsResponse)(nil),      // 46: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),       // 47: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),      // 48: flow.v1.FindCallsResponse
-	(*CreateRequest)(nil),          // 49: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),          // 50: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),          // 51: flow.v1.DeleteRequest
-	(*GetRequest)(nil),             // 52: flow.v1.GetRequest
-	(*ObjectResponse)(nil),         // 53: flow.v1.ObjectResponse
-	(*ListRequest)(nil),            // 54: flow.v1.ListRequest
-	(*ListResponse)(nil),           // 55: flow.v1.ListResponse
-	(*ControlRequest)(nil),         // 56: flow.v1.ControlRequest
-	(*InspectRequest)(nil),         // 57: flow.v1.InspectRequest
-	(*InspectResponse)(nil),        // 58: flow.v1.InspectResponse
-	(*ListSchedulesRequest)(nil),   // 59: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),  // 60: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),           // 61: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),        // 62: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),       // 63: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),             // 64: flow.v1.FlowSocket
-	(*SocketFigures)(nil),          // 65: flow.v1.SocketFigures
-	(*FlowPlug)(nil),               // 66: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),      // 67: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),            // 68: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),              // 69: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),         // 70: flow.v1.ExplainRequest
-	(*Explanation)(nil),            // 71: flow.v1.Explanation
-	(*ListenRequest)(nil),          // 72: flow.v1.ListenRequest
-	(*Notice)(nil),                 // 73: flow.v1.Notice
-	(*LogsRequest)(nil),            // 74: flow.v1.LogsRequest
-	(*LogsResponse)(nil),           // 75: flow.v1.LogsResponse
-	(*AttemptLog)(nil),             // 76: flow.v1.AttemptLog
-	(*FollowRequest)(nil),          // 77: flow.v1.FollowRequest
-	(*LogPiece)(nil),               // 78: flow.v1.LogPiece
-	(*LogPlace)(nil),               // 79: flow.v1.LogPlace
-	(*BackupRequest)(nil),          // 80: flow.v1.BackupRequest
-	(*BackupPiece)(nil),            // 81: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),      // 82: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),           // 83: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),          // 84: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),   // 85: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),           // 86: flow.v1.LoginRequest
-	(*Credential)(nil),             // 87: flow.v1.Credential
-	(*WhoAmIRequest)(nil),          // 88: flow.v1.WhoAmIRequest
-	(*Identity)(nil),               // 89: flow.v1.Identity
-	(*CanRequest)(nil),             // 90: flow.v1.CanRequest
-	(*CanResponse)(nil),            // 91: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),        // 92: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),    // 93: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),   // 94: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),    // 95: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),   // 96: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                // 97: flow.v1.Visitor
-	(*ClosingNote)(nil),            // 98: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),       // 99: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),      // 100: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),          // 101: flow.v1.RotateRequest
-	(*RotateResponse)(nil),         // 102: flow.v1.RotateResponse
-	(*InviteRequest)(nil),          // 103: flow.v1.InviteRequest
-	(*Invitation)(nil),             // 104: flow.v1.Invitation
-	(*JoinRequest)(nil),            // 105: flow.v1.JoinRequest
-	(*JoinResponse)(nil),           // 106: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),       // 107: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),      // 108: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),              // 109: flow.v1.NodeSlots
-	(*SlotInfo)(nil),               // 110: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),      // 111: flow.v1.GetHistoryRequest
-	(*History)(nil),                // 112: flow.v1.History
-	(*GetRatesRequest)(nil),        // 113: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),           // 114: flow.v1.NetworkRates
-	(*Minute)(nil),                 // 115: flow.v1.Minute
-	(*ExportRequest)(nil),          // 116: flow.v1.ExportRequest
-	(*ExportResponse)(nil),         // 117: flow.v1.ExportResponse
-	(*Seen)(nil),                   // 118: flow.v1.Seen
-	(*ComposeRequest)(nil),         // 119: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),            // 120: flow.v1.ComposePlan
-	(*ComposeChange)(nil),          // 121: flow.v1.ComposeChange
-	(*ComposeValue)(nil),           // 122: flow.v1.ComposeValue
-	(*SelectRequest)(nil),          // 123: flow.v1.SelectRequest
-	(*SelectResponse)(nil),         // 124: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),        // 125: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),       // 126: flow.v1.DescribeResponse
-	(*TableInfo)(nil),              // 127: flow.v1.TableInfo
-	(*ColumnInfo)(nil),             // 128: flow.v1.ColumnInfo
-	(*Rates)(nil),                  // 129: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),   // 130: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),            // 131: flow.v1.DeadSummary
-	(*DeadGroup)(nil),              // 132: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),       // 133: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),      // 134: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),          // 135: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),           // 136: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),     // 137: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),    // 138: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                 // 139: flow.v1.Commit
-	(*ListVersionsRequest)(nil),    // 140: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),   // 141: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil), // 142: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),           // 143: flow.v1.FunctionText
-	(*ViewPlaces)(nil),             // 144: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),              // 145: flow.v1.ViewPlace
-	nil,                            // 146: flow.v1.PartInfo.CountsEntry
-	nil,                            // 147: flow.v1.RunRequest.NamedEntry
-	nil,                            // 148: flow.v1.PatchDeadRequest.SetEntry
-	nil,                            // 149: flow.v1.Rates.SocketsEntry
-	(*ErrorInfo)(nil),              // 150: flow.v1.ErrorInfo
-	(*Arrival)(nil),                // 151: flow.v1.Arrival
-	(*Failure)(nil),                // 152: flow.v1.Failure
-	(*Event)(nil),                  // 153: flow.v1.Event
-	(*Arguments)(nil),              // 154: flow.v1.Arguments
-	(*Awaited)(nil),                // 155: flow.v1.Awaited
-	(*Object)(nil),                 // 156: flow.v1.Object
-	(Kind)(0),                      // 157: flow.v1.Kind
-	(*Processor)(nil),              // 158: flow.v1.Processor
-	(*Function)(nil),               // 159: flow.v1.Function
-	(*Point)(nil),                  // 160: flow.v1.Point
-	(*SinkProgress)(nil),           // 161: flow.v1.SinkProgress
-	(*Audited)(nil),                // 162: flow.v1.Audited
-	(*SocketPlace)(nil),            // 163: flow.v1.SocketPlace
+	(*QuestionRequest)(nil),        // 3: flow.v1.QuestionRequest
+	(*Question)(nil),               // 4: flow.v1.Question
+	(*MembersRequest)(nil),         // 5: flow.v1.MembersRequest
+	(*MembersResponse)(nil),        // 6: flow.v1.MembersResponse
+	(*ListMember)(nil),             // 7: flow.v1.ListMember
+	(*RerunRequest)(nil),           // 8: flow.v1.RerunRequest
+	(*SteerRequest)(nil),           // 9: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),          // 10: flow.v1.AnswerRequest
+	(*Position)(nil),               // 11: flow.v1.Position
+	(*RunRequest)(nil),             // 12: flow.v1.RunRequest
+	(*SubmitResponse)(nil),         // 13: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),     // 14: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),    // 15: flow.v1.SubmitBatchResponse
+	(*PublishRequest)(nil),         // 16: flow.v1.PublishRequest
+	(*PublishResponse)(nil),        // 17: flow.v1.PublishResponse
+	(*PublishedCall)(nil),          // 18: flow.v1.PublishedCall
+	(*StreamRequest)(nil),          // 19: flow.v1.StreamRequest
+	(*StreamResponse)(nil),         // 20: flow.v1.StreamResponse
+	(*Gate)(nil),                   // 21: flow.v1.Gate
+	(*GateInput)(nil),              // 22: flow.v1.GateInput
+	(*ResultRequest)(nil),          // 23: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),         // 24: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),        // 25: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),         // 26: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),      // 27: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),     // 28: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),    // 29: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),          // 30: flow.v1.CancelledCall
+	(*CallInfo)(nil),               // 31: flow.v1.CallInfo
+	(*Progress)(nil),               // 32: flow.v1.Progress
+	(*ListDeadRequest)(nil),        // 33: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),       // 34: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),               // 35: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),         // 36: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),        // 37: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),       // 38: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),      // 39: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),            // 40: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),     // 41: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),    // 42: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),               // 43: flow.v1.Redriven
+	(*DropDeadRequest)(nil),        // 44: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),       // 45: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),       // 46: flow.v1.ListCallsRequest
+	(*Sight)(nil),                  // 47: flow.v1.Sight
+	(*ListCallsResponse)(nil),      // 48: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),       // 49: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),      // 50: flow.v1.FindCallsResponse
+	(*CreateRequest)(nil),          // 51: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),          // 52: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),          // 53: flow.v1.DeleteRequest
+	(*GetRequest)(nil),             // 54: flow.v1.GetRequest
+	(*ObjectResponse)(nil),         // 55: flow.v1.ObjectResponse
+	(*ListRequest)(nil),            // 56: flow.v1.ListRequest
+	(*ListResponse)(nil),           // 57: flow.v1.ListResponse
+	(*ControlRequest)(nil),         // 58: flow.v1.ControlRequest
+	(*InspectRequest)(nil),         // 59: flow.v1.InspectRequest
+	(*InspectResponse)(nil),        // 60: flow.v1.InspectResponse
+	(*ListSchedulesRequest)(nil),   // 61: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),  // 62: flow.v1.ListSchedulesResponse
+	(*ScheduleInfo)(nil),           // 63: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),        // 64: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),       // 65: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),             // 66: flow.v1.FlowSocket
+	(*SocketFigures)(nil),          // 67: flow.v1.SocketFigures
+	(*FlowPlug)(nil),               // 68: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),      // 69: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),            // 70: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),              // 71: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),         // 72: flow.v1.ExplainRequest
+	(*Explanation)(nil),            // 73: flow.v1.Explanation
+	(*ListenRequest)(nil),          // 74: flow.v1.ListenRequest
+	(*Notice)(nil),                 // 75: flow.v1.Notice
+	(*LogsRequest)(nil),            // 76: flow.v1.LogsRequest
+	(*LogsResponse)(nil),           // 77: flow.v1.LogsResponse
+	(*AttemptLog)(nil),             // 78: flow.v1.AttemptLog
+	(*FollowRequest)(nil),          // 79: flow.v1.FollowRequest
+	(*LogPiece)(nil),               // 80: flow.v1.LogPiece
+	(*LogPlace)(nil),               // 81: flow.v1.LogPlace
+	(*BackupRequest)(nil),          // 82: flow.v1.BackupRequest
+	(*BackupPiece)(nil),            // 83: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),      // 84: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),           // 85: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),          // 86: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),   // 87: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),           // 88: flow.v1.LoginRequest
+	(*Credential)(nil),             // 89: flow.v1.Credential
+	(*WhoAmIRequest)(nil),          // 90: flow.v1.WhoAmIRequest
+	(*Identity)(nil),               // 91: flow.v1.Identity
+	(*CanRequest)(nil),             // 92: flow.v1.CanRequest
+	(*CanResponse)(nil),            // 93: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),        // 94: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),    // 95: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),   // 96: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),    // 97: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),   // 98: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                // 99: flow.v1.Visitor
+	(*ClosingNote)(nil),            // 100: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),       // 101: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),      // 102: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),          // 103: flow.v1.RotateRequest
+	(*RotateResponse)(nil),         // 104: flow.v1.RotateResponse
+	(*InviteRequest)(nil),          // 105: flow.v1.InviteRequest
+	(*Invitation)(nil),             // 106: flow.v1.Invitation
+	(*JoinRequest)(nil),            // 107: flow.v1.JoinRequest
+	(*JoinResponse)(nil),           // 108: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),       // 109: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),      // 110: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),              // 111: flow.v1.NodeSlots
+	(*SlotInfo)(nil),               // 112: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),      // 113: flow.v1.GetHistoryRequest
+	(*History)(nil),                // 114: flow.v1.History
+	(*GetRatesRequest)(nil),        // 115: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),           // 116: flow.v1.NetworkRates
+	(*Minute)(nil),                 // 117: flow.v1.Minute
+	(*ExportRequest)(nil),          // 118: flow.v1.ExportRequest
+	(*ExportResponse)(nil),         // 119: flow.v1.ExportResponse
+	(*Seen)(nil),                   // 120: flow.v1.Seen
+	(*ComposeRequest)(nil),         // 121: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),            // 122: flow.v1.ComposePlan
+	(*ComposeChange)(nil),          // 123: flow.v1.ComposeChange
+	(*ComposeValue)(nil),           // 124: flow.v1.ComposeValue
+	(*SelectRequest)(nil),          // 125: flow.v1.SelectRequest
+	(*SelectResponse)(nil),         // 126: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),        // 127: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),       // 128: flow.v1.DescribeResponse
+	(*TableInfo)(nil),              // 129: flow.v1.TableInfo
+	(*ColumnInfo)(nil),             // 130: flow.v1.ColumnInfo
+	(*Rates)(nil),                  // 131: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),   // 132: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),            // 133: flow.v1.DeadSummary
+	(*DeadGroup)(nil),              // 134: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),       // 135: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),      // 136: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),          // 137: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),           // 138: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),     // 139: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),    // 140: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                 // 141: flow.v1.Commit
+	(*ListVersionsRequest)(nil),    // 142: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),   // 143: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil), // 144: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),           // 145: flow.v1.FunctionText
+	(*ViewPlaces)(nil),             // 146: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),              // 147: flow.v1.ViewPlace
+	nil,                            // 148: flow.v1.PartInfo.CountsEntry
+	nil,                            // 149: flow.v1.RunRequest.NamedEntry
+	nil,                            // 150: flow.v1.PatchDeadRequest.SetEntry
+	nil,                            // 151: flow.v1.Rates.SocketsEntry
+	(*ErrorInfo)(nil),              // 152: flow.v1.ErrorInfo
+	(*Arrival)(nil),                // 153: flow.v1.Arrival
+	(*Failure)(nil),                // 154: flow.v1.Failure
+	(*Event)(nil),                  // 155: flow.v1.Event
+	(*Arguments)(nil),              // 156: flow.v1.Arguments
+	(*Awaited)(nil),                // 157: flow.v1.Awaited
+	(*Object)(nil),                 // 158: flow.v1.Object
+	(Kind)(0),                      // 159: flow.v1.Kind
+	(*Processor)(nil),              // 160: flow.v1.Processor
+	(*Function)(nil),               // 161: flow.v1.Function
+	(*Point)(nil),                  // 162: flow.v1.Point
+	(*SinkProgress)(nil),           // 163: flow.v1.SinkProgress
+	(*Audited)(nil),                // 164: flow.v1.Audited
+	(*SocketPlace)(nil),            // 165: flow.v1.SocketPlace
 }
 var file_messages_api_proto_depIdxs = []int32{
-	29,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	31,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	146, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
-	5,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	147, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	9,   // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	9,   // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	16,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	9,   // 9: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	10,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	17,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	29,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	150, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	18,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	20,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	151, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	29,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	9,   // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	28,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	150, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	152, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	153, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	154, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	9,   // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	155, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	30,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	33,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	29,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	148, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	38,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	150, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	41,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	150, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	9,   // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	45,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	29,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	9,   // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	29,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	156, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	157, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	156, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	157, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	157, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	9,   // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	156, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	9,   // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	156, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	156, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	19,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	157, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	9,   // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	156, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	9,   // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	158, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	159, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	61,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	64,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	66,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	65,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	71,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	20,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	160, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	156, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	69,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	161, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	29,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	76,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	79,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	79,  // 69: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	29,  // 70: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	9,   // 71: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	97,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	98,  // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	98,  // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	157, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	162, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	109, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	110, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	115, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	129, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
-	118, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	9,   // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	157, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	118, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	121, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	9,   // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	157, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	122, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	127, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	128, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	149, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	132, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	135, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	163, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	139, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	143, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	145, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	160, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	10,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	10,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	12,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	14,  // 102: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	17,  // 103: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	21,  // 104: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	22,  // 105: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	24,  // 106: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	44,  // 107: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	47,  // 108: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	25,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	26,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	31,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	130, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	34,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	35,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	36,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	39,  // 116: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	42,  // 117: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	70,  // 118: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	72,  // 119: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	74,  // 120: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	77,  // 121: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	49,  // 122: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	50,  // 123: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	51,  // 124: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	52,  // 125: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	54,  // 126: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	52,  // 127: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	56,  // 128: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	57,  // 129: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	59,  // 130: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	62,  // 131: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	67,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	107, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	111, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	113, // 135: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	133, // 136: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	136, // 137: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	137, // 138: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	140, // 139: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	142, // 140: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	80,  // 141: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	82,  // 142: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	83,  // 143: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	84,  // 144: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	85,  // 145: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	86,  // 146: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	88,  // 147: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	90,  // 148: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	92,  // 149: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	93,  // 150: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	103, // 151: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	105, // 152: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	99,  // 153: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	101, // 154: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	95,  // 155: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	6,   // 156: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	7,   // 157: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	7,   // 158: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	8,   // 159: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	0,   // 160: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	10,  // 161: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	3,   // 162: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	123, // 163: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	125, // 164: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	116, // 165: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	119, // 166: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	119, // 167: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	29,  // 168: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	11,  // 169: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	13,  // 170: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	15,  // 171: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	18,  // 172: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	29,  // 173: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	23,  // 174: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	29,  // 175: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	46,  // 176: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	48,  // 177: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	29,  // 178: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	27,  // 179: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	32,  // 180: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	131, // 181: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	33,  // 182: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	33,  // 183: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	37,  // 184: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	40,  // 185: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	43,  // 186: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	71,  // 187: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	73,  // 188: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	75,  // 189: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	78,  // 190: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	53,  // 191: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	53,  // 192: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	53,  // 193: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	53,  // 194: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	55,  // 195: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	53,  // 196: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	53,  // 197: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	58,  // 198: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	60,  // 199: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	63,  // 200: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	68,  // 201: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	108, // 202: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	112, // 203: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	114, // 204: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	134, // 205: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	53,  // 206: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	138, // 207: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	141, // 208: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	61,  // 209: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	81,  // 210: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	53,  // 211: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	53,  // 212: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	53,  // 213: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	53,  // 214: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	87,  // 215: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	89,  // 216: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	91,  // 217: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	87,  // 218: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	94,  // 219: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	104, // 220: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	106, // 221: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	100, // 222: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	102, // 223: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	96,  // 224: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	11,  // 225: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	29,  // 226: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	29,  // 227: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	29,  // 228: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	1,   // 229: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	1,   // 230: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	4,   // 231: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	124, // 232: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	126, // 233: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	117, // 234: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	120, // 235: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	120, // 236: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	168, // [168:237] is the sub-list for method output_type
-	99,  // [99:168] is the sub-list for method input_type
+	148, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	7,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	149, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	11,  // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	11,  // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	18,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	11,  // 9: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	12,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	19,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	31,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	152, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	20,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	22,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	153, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	31,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	11,  // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	30,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	152, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	154, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	155, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	156, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	11,  // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	157, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	32,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	35,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	31,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	150, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	40,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	152, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	43,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	152, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	11,  // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	47,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	31,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	11,  // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	31,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	158, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	159, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	158, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	159, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	159, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	11,  // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	158, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	11,  // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	158, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	158, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	21,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	159, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	11,  // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	158, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	11,  // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	160, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	161, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	63,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	66,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	68,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	67,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	73,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	22,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	162, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	158, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	71,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	163, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	31,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	78,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	81,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	81,  // 69: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	31,  // 70: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	11,  // 71: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	99,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	100, // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	100, // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	159, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	164, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	111, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	112, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	117, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	131, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
+	120, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	11,  // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	159, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	120, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	123, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	11,  // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	159, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	124, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	129, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	130, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	151, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	134, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	137, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	165, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	141, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	145, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	147, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	162, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	12,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	12,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	14,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	16,  // 102: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	19,  // 103: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	23,  // 104: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	24,  // 105: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	26,  // 106: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	46,  // 107: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	49,  // 108: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	27,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	28,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	33,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	132, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	36,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	37,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	38,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	41,  // 116: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	44,  // 117: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	72,  // 118: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	74,  // 119: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	76,  // 120: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	79,  // 121: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	51,  // 122: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	52,  // 123: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	53,  // 124: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	54,  // 125: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	56,  // 126: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	54,  // 127: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	58,  // 128: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	59,  // 129: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	61,  // 130: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	64,  // 131: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	69,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	109, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	113, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	115, // 135: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	135, // 136: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	138, // 137: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	139, // 138: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	142, // 139: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	144, // 140: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	82,  // 141: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	84,  // 142: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	85,  // 143: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	86,  // 144: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	87,  // 145: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	88,  // 146: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	90,  // 147: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	92,  // 148: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	94,  // 149: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	95,  // 150: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	105, // 151: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	107, // 152: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	101, // 153: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	103, // 154: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	97,  // 155: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	8,   // 156: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	9,   // 157: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	9,   // 158: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	10,  // 159: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	3,   // 160: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	0,   // 161: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	12,  // 162: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	5,   // 163: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	125, // 164: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	127, // 165: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	118, // 166: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	121, // 167: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	121, // 168: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	31,  // 169: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	13,  // 170: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	15,  // 171: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	17,  // 172: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	20,  // 173: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	31,  // 174: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	25,  // 175: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	31,  // 176: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	48,  // 177: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	50,  // 178: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	31,  // 179: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	29,  // 180: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	34,  // 181: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	133, // 182: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	35,  // 183: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	35,  // 184: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	39,  // 185: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	42,  // 186: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	45,  // 187: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	73,  // 188: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	75,  // 189: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	77,  // 190: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	80,  // 191: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	55,  // 192: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	55,  // 193: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	55,  // 194: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	55,  // 195: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	57,  // 196: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	55,  // 197: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	55,  // 198: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	60,  // 199: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	62,  // 200: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	65,  // 201: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	70,  // 202: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	110, // 203: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	114, // 204: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	116, // 205: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	136, // 206: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	55,  // 207: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	140, // 208: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	143, // 209: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	63,  // 210: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	83,  // 211: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	55,  // 212: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	55,  // 213: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	55,  // 214: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	55,  // 215: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	89,  // 216: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	91,  // 217: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	93,  // 218: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	89,  // 219: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	96,  // 220: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	106, // 221: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	108, // 222: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	102, // 223: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	104, // 224: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	98,  // 225: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	13,  // 226: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	31,  // 227: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	31,  // 228: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	31,  // 229: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	4,   // 230: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	1,   // 231: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 232: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	6,   // 233: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	126, // 234: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	128, // 235: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	119, // 236: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	122, // 237: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	122, // 238: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	169, // [169:239] is the sub-list for method output_type
+	99,  // [99:169] is the sub-list for method input_type
 	99,  // [99:99] is the sub-list for extension type_name
 	99,  // [99:99] is the sub-list for extension extendee
 	0,   // [0:99] is the sub-list for field type_name
@@ -11634,21 +11749,21 @@ func file_messages_api_proto_init() {
 	}
 	file_messages_commands_proto_init()
 	file_messages_model_proto_init()
-	file_messages_api_proto_msgTypes[6].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[8].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[10].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[64].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[114].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[12].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[31].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[52].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[66].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[116].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   150,
+			NumMessages:   152,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

@@ -810,8 +810,9 @@ func (x *Standing) GetCalls() int64 {
 type WorkflowQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Members       bool                   `protobuf:"varint,2,opt,name=members,proto3" json:"members,omitempty"` // members of its result, in place of its progress
-	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`      // as in MembersRequest
+	Members       bool                   `protobuf:"varint,2,opt,name=members,proto3" json:"members,omitempty"`        // members of its result, in place of its progress
+	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`             // as in MembersRequest
+	Question      *string                `protobuf:"bytes,4,opt,name=question,proto3,oneof" json:"question,omitempty"` // path of an event: what came into it, in place of its progress
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -867,12 +868,20 @@ func (x *WorkflowQuery) GetKnown() []byte {
 	return nil
 }
 
+func (x *WorkflowQuery) GetQuestion() string {
+	if x != nil && x.Question != nil {
+		return *x.Question
+	}
+	return ""
+}
+
 type WorkflowStanding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         CallState              `protobuf:"varint,1,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Progress      *Progress              `protobuf:"bytes,2,opt,name=progress,proto3" json:"progress,omitempty"`                                                                                      // steps that have ended, and that are known
 	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path; 0 for a sleep that runs
 	Members       []*KeptMember          `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
+	Question      []byte                 `protobuf:"bytes,5,opt,name=question,proto3" json:"question,omitempty"` // JSON text or reference; empty: no event waits at that path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -931,6 +940,13 @@ func (x *WorkflowStanding) GetToCome() map[string]uint32 {
 func (x *WorkflowStanding) GetMembers() []*KeptMember {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+func (x *WorkflowStanding) GetQuestion() []byte {
+	if x != nil {
+		return x.Question
 	}
 	return nil
 }
@@ -3564,16 +3580,19 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05stuck\x18\x02 \x01(\bR\x05stuck\x12\x18\n" +
 	"\awaiting\x18\x03 \x01(\x03R\awaiting\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\x03R\x06failed\x12\x14\n" +
-	"\x05calls\x18\x05 \x01(\x03R\x05calls\"O\n" +
+	"\x05calls\x18\x05 \x01(\x03R\x05calls\"}\n" +
 	"\rWorkflowQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\bR\amembers\x12\x14\n" +
-	"\x05known\x18\x03 \x01(\fR\x05known\"\x95\x02\n" +
+	"\x05known\x18\x03 \x01(\fR\x05known\x12\x1f\n" +
+	"\bquestion\x18\x04 \x01(\tH\x00R\bquestion\x88\x01\x01B\v\n" +
+	"\t_question\"\xb1\x02\n" +
 	"\x10WorkflowStanding\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12-\n" +
 	"\bprogress\x18\x02 \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12>\n" +
 	"\ato_come\x18\x03 \x03(\v2%.flow.v1.WorkflowStanding.ToComeEntryR\x06toCome\x12-\n" +
-	"\amembers\x18\x04 \x03(\v2\x13.flow.v1.KeptMemberR\amembers\x1a9\n" +
+	"\amembers\x18\x04 \x03(\v2\x13.flow.v1.KeptMemberR\amembers\x12\x1a\n" +
+	"\bquestion\x18\x05 \x01(\fR\bquestion\x1a9\n" +
 	"\vToComeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
@@ -3929,6 +3948,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Standings)(nil),
 		(*QueryRequest_Workflow)(nil),
 	}
+	file_messages_peer_proto_msgTypes[10].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[44].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

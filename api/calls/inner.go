@@ -17,6 +17,11 @@ type InnerEvent struct {
 	OwnPath           string // in that one's tree
 }
 
+// Is says whether it has a name, and lies at a path or within it; an empty path is any.
+func (e InnerEvent) Is(event, path string) bool {
+	return e.Event == event && (path == "" || strings.HasPrefix(e.Path+".", path+"."))
+}
+
 // InnerEvents gives those of a call, of the first page of waiting workflows in its run that a sight shows; nil: all.
 func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
@@ -50,13 +55,9 @@ func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sigh
 	return events, nil
 }
 
-// IsWithin says that a call is a step or a member of its flowparent, or the workflow that this has answered with. What a
-// plug or a function has sent may have a flowparent too, but another parent.
-func IsWithin(c *messages.CallInfo) bool { return c.Flowparent != "" && c.Flowparent == c.Parent }
-
 // wayTo gives the path by which a call waits for another one, if it does. known has the calls that were read for it.
 func (s *Service) wayTo(ctx context.Context, outer string, c *messages.CallInfo, known map[string]*messages.CallInfo) (path string, within bool, err error) {
-	for IsWithin(c) {
+	for c.IsWithin() {
 		if c.Workflow != "" {
 			path = strings.Trim(c.Path+"."+path, ".")
 		}

@@ -38,6 +38,8 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 		d.whole(root)
 	} else if p := r.find(root, path); p != nil {
 		d.parts([]placed{{p, path}}, "")
+	} else if slices.ContainsFunc(r.call.Awaits, func(e *messages.Awaited) bool { return e.Path == path }) { // in the workflow of a step
+		d.asked(path, "")
 	} else {
 		return nil, &tree.Error{Path: path, Reason: "there is no such part, or it is a member that has not begun"}
 	}

@@ -128,14 +128,18 @@ func (d *drawing) walkPipeline(p placed, at reach) (ended bool) {
 
 // withoutCall is the state of a step, or a map, that has no call.
 func (d *drawing) withoutCall(path string) string {
+	neverRan := d.NeverRan == nil
 	for around := path; around != ""; around = around[:max(strings.LastIndexByte(around, '.'), 0)] {
 		if s := d.byPath[around]; s != nil && s.taken {
 			return takenOver
 		}
+		neverRan = neverRan || d.NeverRan[around]
 	}
 	switch at := d.reach[path]; {
-	case at == leftOut:
+	case at == leftOut && neverRan:
 		return skipped
+	case at == leftOut:
+		return takenOver
 	case at == behind && d.CutAt == 0:
 		return notKept
 	}

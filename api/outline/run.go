@@ -28,12 +28,13 @@ const (
 
 // Run is a workflow with the calls that it has made.
 type Run struct {
-	ToCome  map[string]uint32 // members that open lists have yet to begin, by path; a sleep that is under way has 0
-	Live    bool              // ToCome is known, and the workflow has not ended
-	Again   bool              // it is a rerun
-	Skipped map[string]bool   // paths of the parts that the rerun leaves out
-	CutAt   int               // only so many calls were read; 0: all were
-	Counted int               // calls that were added, without those of past rounds of loops
+	ToCome   map[string]uint32 // members that open lists have yet to begin, by path; a sleep that is under way has 0
+	Live     bool              // ToCome is known, and the workflow has not ended
+	Again    bool              // it is a rerun
+	Skipped  map[string]bool   // paths of the parts that the rerun leaves out
+	NeverRan map[string]bool   // those among them, or within them, that have not run before either; nil: all
+	CutAt    int               // only so many calls were read; 0: all were
+	Counted  int               // calls that were added, without those of past rounds of loops
 
 	call    *messages.CallInfo
 	all     []*step

@@ -36,9 +36,7 @@ func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[me
 	if err != nil {
 		return nil, err
 	}
-	meant := slices.DeleteFunc(slices.Clone(all), func(e calls.InnerEvent) bool {
-		return e.Event != m.Event || m.Path != "" && !strings.HasPrefix(e.Path+".", m.Path+".")
-	})
+	meant := slices.DeleteFunc(slices.Clone(all), func(e calls.InnerEvent) bool { return !e.Is(m.Event, m.Path) })
 	inner := proto.CloneOf(m)
 	switch {
 	case len(meant) == 1:

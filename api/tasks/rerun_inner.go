@@ -13,7 +13,7 @@ import (
 // the failure: the outermost would not go on, and its own rerun would do the same work.
 func (w *Workflows) refuseInner(ctx context.Context, op, subject string, old *messages.Call) error {
 	call, isStep := calls.Info(old), false
-	for len(old.Again) == 0 && calls.IsWithin(call) { // else its partition names what runs it again
+	for len(old.Again) == 0 && call.IsWithin() { // else its partition names what runs it again
 		id, _ := messages.ParseCallID(call.Flowparent)
 		around, err := w.Calls.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
 		switch {

@@ -1,11 +1,13 @@
 package tasks
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"slices"
 
+	"github.com/elasticcode/flow/flow/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )
@@ -28,10 +30,7 @@ func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *
 	}
 	began, from := old.Rerun.From[0].Part, old.Rerun.From[0].Part
 	if len(at) > 0 && at[0].Part > began {
-		past := &pastRun{parts: parts, old: old, read: func(id messages.CallID) (*messages.Call, error) {
-			call, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, nil)
-			return call, err
-		}}
+		past := &pastRun{parts: parts, old: old, read: w.reader(ctx)}
 		n := outsideLists(parts, at[0].Part)
 		value := past.cameInto(n)
 		exact := n == at[0].Part && at[0].Member == 0 && r.Input == nil && (r.From != nil || past.failedAlone(n))
@@ -48,6 +47,34 @@ func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *
 	return messages.Errorf(messages.Conflict, op, subject, "it began at part %s with a value that was given, so it has no result of part %s to take over",
 		tree.PathOf(parts, began), tree.PathOf(parts, unasked[0])).
 		WithHint("name the part to begin with: --from %s runs all of that part and what follows, --from root the whole", tree.PathOf(parts, from))
+}
+
+func (w *Workflows) reader(ctx context.Context) func(messages.CallID) (*messages.Call, error) {
+	return func(id messages.CallID) (*messages.Call, error) {
+		call, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, nil)
+		return call, err
+	}
+}
+
+// firstToSkip follows a rerun that skips parts back for as long as it only goes on with the value that the one before had
+// come to, as keepSkipped has it do. The parts in between have run. Where records are gone, it stops.
+func (w *Workflows) firstToSkip(ctx context.Context, start *messages.StartWorkflow, r *messages.Rerun) *messages.Rerun {
+	read := w.reader(ctx)
+	for range workflow.MostPast {
+		old, err := read(messages.CallIDFrom(r.Of))
+		if err != nil || len(tree.Skipped(start.Parts, old.Rerun)) == 0 {
+			break
+		}
+		if w.resolve(ctx, start, len(old.GetArguments().GetPositional()) > 1) != nil { // the ids of steps follow from their partitions
+			break
+		}
+		past := &pastRun{parts: start.Parts, old: old, read: read}
+		if value := past.cameInto(r.From[0].Part); value == nil || !bytes.Equal(value, r.Input) {
+			break
+		}
+		r = old.Rerun
+	}
+	return r
 }
 
 // outsideLists is the outermost list around a part, or else the part itself.

@@ -124,6 +124,34 @@ func TestSkippedPartsDoNotRunUnasked(t *testing.T) {
 	}
 }
 
+func TestWhatRanAfterAGivenValueIsNotShownAsSkipped(t *testing.T) {
+	s := newSteering(t)
+	states := func(id string) (all []string) {
+		info, err := s.steers.Get(t.Context(), connect.NewRequest(&messages.GetWorkflowRequest{Id: id}))
+		s.must(err)
+		for _, part := range info.Msg.Parts {
+			all = append(all, part.State)
+		}
+		return all
+	}
+	first := s.submit(`{"pipeline": [{"event": "a"}, "sample.do_something", {"event": "b"}, {"event": "c"}]}`)
+	s.must(s.answer(first, "a", true))
+	second := s.rerun(&messages.RerunRequest{Id: first, From: "1", Data: apitest.Data(`7`)})
+	s.must(s.answer(second, "b", true))
+	third := s.rerun(&messages.RerunRequest{Id: second})
+	s.must(s.answer(third, "b", false))
+	s.must(s.answer(third, "c", true))
+	for id, want := range map[string]string{
+		third: "skipped, taken over, answered, refused",
+		s.rerun(&messages.RerunRequest{Id: third}):                                     "skipped, taken over, taken over, waiting",
+		s.rerun(&messages.RerunRequest{Id: third, From: "3", Data: apitest.Data(`8`)}): "skipped, skipped, skipped, waiting",
+	} {
+		if got := strings.Join(states(id), ", "); got != want {
+			t.Errorf("its parts are %s, want %s", got, want)
+		}
+	}
+}
+
 func TestAnAnswerIsToldToBeEarlyOrLate(t *testing.T) {
 	s := newSteering(t)
 	early := s.submit(`{"pipeline": [{"event": "a"}, {"sleep": "1h"}, {"event": "b"}]}`)

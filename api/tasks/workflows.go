@@ -296,7 +296,7 @@ func (t *Service) resolvePart(ctx context.Context, p *messages.Part, input bool)
 		}
 	}
 	if p.Kind == messages.PartKind_PART_MAP && len(p.Over) == 0 && !input {
-		return errors.New("a map is over a list, and nothing comes in; give it one: over, or --data for the whole")
+		return errors.New("a map is over a list, and nothing comes in; give it one: over, or for the whole --data, in Python run(list) or with_input(list)")
 	}
 	if p.Kind != messages.PartKind_PART_STEP {
 		return nil

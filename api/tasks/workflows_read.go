@@ -61,6 +61,11 @@ func (w *Workflows) Members(ctx context.Context, request *connect.Request[messag
 	return rpc.Respond(w.Calls.AwaitMembers(ctx, request.Msg))
 }
 
+// GetQuestion gives what came into an event that a workflow waits for.
+func (w *Workflows) GetQuestion(ctx context.Context, request *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
+	return rpc.Respond(w.Calls.Question(ctx, request.Msg))
+}
+
 // Get gives a workflow's tree with what has become of each part.
 func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
 	const op = "show workflow"
@@ -158,12 +163,20 @@ func (w *Workflows) readRerun(ctx context.Context, run *outline.Run, call *messa
 	if err != nil {
 		return err
 	}
-	parts, _ := root.Numbered()
-	run.Again, run.Skipped = whole.Rerun != nil, map[string]bool{}
-	for _, n := range tree.Skipped(parts, whole.Rerun) {
-		skip(run.Skipped, parts, n)
+	parts, onError := root.Numbered()
+	run.Again, run.Skipped = whole.Rerun != nil, skippedPaths(parts, whole.Rerun)
+	if len(run.Skipped) > 0 {
+		run.NeverRan = skippedPaths(parts, w.firstToSkip(ctx, &messages.StartWorkflow{Parts: parts, OnError: onError}, whole.Rerun))
 	}
 	return nil
+}
+
+func skippedPaths(parts []*messages.Part, r *messages.Rerun) map[string]bool {
+	paths := map[string]bool{}
+	for _, n := range tree.Skipped(parts, r) {
+		skip(paths, parts, n)
+	}
+	return paths
 }
 
 // skip notes the path of a part. One without a label has the path of the part around it, so its members stand for it.

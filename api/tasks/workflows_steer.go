@@ -204,7 +204,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 			return nil, wrongTree(start.Name, err)
 		}
 	}
-	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !usesInput(start.Parts, at[0].Part) {
+	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !tree.UsesInput(start.Parts, at[0].Part) {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "%s has all its arguments in the tree, and would not get the value", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
 			WithHint("for other arguments send another tree, or call the function again that answered with this one")
 	}

@@ -25,7 +25,7 @@ func newDead(c *cli) *cobra.Command {
 drop them. A dead letter is a call that failed or expired, or a message of which
 no call was made. "ls dead" lists them. In place of an ID, "last" is that of
 yours which died last.`,
-		newDeadShow(c), newDeadEdit(c), newDeadRedrive(c), newDeadDrop(c))
+		c.findsElsewhere(newDeadShow(c)), c.findsElsewhere(newDeadEdit(c)), c.findsElsewhere(newDeadRedrive(c)), c.findsElsewhere(newDeadDrop(c)))
 }
 
 // deadFilter chooses dead letters.

@@ -141,6 +141,22 @@ func TestDeadLettersAreSentAgain(t *testing.T) {
 	}
 }
 
+func TestAPartOfADeadLetterNamesThat(t *testing.T) {
+	f := callsIn("failed", "failed")
+	part := f.calls[1]
+	f.calls[0].Id, part.Id, part.Flowparent, part.Parent, part.Error = deadID(0), deadID(9), deadID(0), deadID(0), &messages.Failure{Type: "ValueError"}
+	s := newShell(t, f)
+	for verb, want := range map[string]string{"redrive": "flowcli workflow rerun " + deadID(0), "drop": "flowcli dead drop " + deadID(0)} {
+		line := []string{"dead", verb, part.Id}
+		if verb == "drop" {
+			line = append(line, "--yes")
+		}
+		if r := s.run(line...); r.code == 0 || !strings.Contains(r.err, want) {
+			t.Errorf("%s: %+v", verb, r)
+		}
+	}
+}
+
 func TestDeadLettersThatAFilterChoosesAreSentInTheOrderInWhichTheyCame(t *testing.T) {
 	s := newShell(t, socketIn())
 	s.run("dead", "redrive", "-s", doThis)

@@ -39,7 +39,7 @@ this machine, and goes on until it is interrupted: the functions stay as they we
 
 What .gitignore names is left out, and so are virtual environments. The directory's own
 repository, if it has one, is not touched; once you have committed there, "spawn -g ."
-runs that in the place of the saves.
+runs that in the place of the saves, and "dev --replace" the saves in its place again.
 
 --prefix does not change the names that stand in the code: what a function calls, or
 answers with, goes to the sockets without it.`,
@@ -48,12 +48,14 @@ answers with, goes to the sockets without it.`,
 	}
 	module := cmd.Flags().String("module", "", "the module (default the only one that there is, or that of last time)")
 	prefix := cmd.Flags().String("prefix", "", "put in front of the names of sockets, with a dot")
+	replace := cmd.Flags().Bool("replace", false, "run the saves in the place of what was spawned from this directory, for all who call it")
 	argv.Short(cmd.Flags(), "module", "m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d, err := c.newDevelopment(cmd.Context(), firstOf(append(args, ".")...), *module, *prefix)
 		if err != nil {
 			return err
 		}
+		d.replace = *replace
 		if err := d.run(cmd.Context()); !errors.Is(err, context.Canceled) {
 			return err
 		}
@@ -69,6 +71,7 @@ type development struct {
 	store          string // a repository of its own, which has each save as a commit
 	module, prefix string
 	running        string // the tree of files that runs
+	replace        bool   // what is committed of the directory may make way
 	served         bool   // some save has run
 }
 
@@ -235,12 +238,16 @@ func (d *development) spawn(ctx context.Context) error {
 	if d.served {
 		d.c.notef("saved; building")
 	}
-	spawn := spawnCommand(d.c, d.served)
+	spawn := spawnCommand(d.c, forDev{terse: d.served, replace: d.replace})
 	spawn.SilenceErrors, spawn.SilenceUsage = true, true
 	spawn.SetArgs([]string{"--gitrepo", fileURL(d.store), "--module", module, "--prefix", d.prefix, "--prune"})
 	err = spawn.ExecuteContext(ctx)
-	if errors.As(err, new(otherCode)) { // most often what is committed of the same directory
-		return hinted{err, "--prefix NAME runs these beside it, as sockets NAME." + module + ".…"}
+	if other := new(otherCode); errors.As(err, other) {
+		hint := "--prefix NAME runs these beside it, as sockets NAME." + module + ".…"
+		if other.replaceable {
+			hint = "--replace runs your saves in its place, until the next flowcli spawn -g .; " + hint
+		}
+		return hinted{err, hint}
 	}
 	if err == nil {
 		d.running, d.served = tree, true

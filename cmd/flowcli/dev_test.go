@@ -83,6 +83,27 @@ func TestOnlySavesOfCodeAreRun(t *testing.T) {
 	}
 }
 
+func TestSavesReplaceOnlyTheirOwnDirectorysCommits(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	store, other := storeOf(dir)
+	if err != nil || other != nil {
+		t.Fatal(err, other)
+	}
+	s := &spawning{processor: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Module: "m", Gitrepo: fileURL(store)}}}}
+	for has, want := range map[*messages.Processor]bool{
+		{Module: "m", Gitrepo: fileURL(dir)}:                true,
+		{Module: "m", Gitrepo: fileURL(dir), Gittag: "v1"}:  false,
+		{Module: "n", Gitrepo: fileURL(dir)}:                false,
+		{Module: "m", Gitrepo: fileURL(t.TempDir())}:        false,
+		{Module: "m", Gitrepo: "https://example.org" + dir}: false,
+	} {
+		if got := s.areSavesOf(has); got != want {
+			t.Errorf("of %v: %v", has, got)
+		}
+	}
+}
+
 func TestDevNamesTheFilesThatAreEdited(t *testing.T) {
 	d := &development{dir: "/home/joe/$1"}
 	if got := d.atHome(`File "/data/source/checkouts/256b9f8d/` + strings.Repeat("e8", 20) + `/a/etl.py", line 5`); got != `File "/home/joe/$1/a/etl.py", line 5` {

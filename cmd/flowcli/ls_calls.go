@@ -115,7 +115,13 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 	case f.id == show:
 		return c.printIDs(found, f)
 	}
-	return c.callsTable(ctx, found, f)
+	if err := c.callsTable(ctx, found, f); err != nil || f.name == "" || found.Total > 0 {
+		return err
+	}
+	if _, err := net.Get(ctx, messages.Kind_KIND_SOCKET, f.name); err == nil {
+		c.notef("the calls of socket %s, whose IDs `workflow show` takes too: flowcli ls calls --socket %[1]s", f.name)
+	}
+	return nil
 }
 
 // printIDs prints the IDs of a page's calls, a line each.

@@ -18,10 +18,15 @@ import (
 )
 
 // newSpawn is the short way from a repository to sockets that can run.
-func newSpawn(c *cli) *cobra.Command { return spawnCommand(c, false) }
+func newSpawn(c *cli) *cobra.Command { return spawnCommand(c, forDev{}) }
 
-// spawnCommand is spawn. A terse one tells what has changed, and not the way there.
-func spawnCommand(c *cli, terse bool) *cobra.Command {
+// forDev is how dev has a spawn differ.
+type forDev struct {
+	terse   bool // it tells what has changed, and not the way there
+	replace bool // saves may take the place of what is committed of their directory
+}
+
+func spawnCommand(c *cli, dev forDev) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spawn",
 		Short: "Make a queue, a processor and sockets of a module, and wait until they can run",
@@ -66,7 +71,7 @@ flowcli spawn -n proc1`,
 		if err != nil {
 			return err
 		}
-		s.prune, s.terse = *prune, terse
+		s.prune, s.forDev = *prune, dev
 		functions, err := s.build(cmd.Context())
 		if err != nil {
 			return err
@@ -113,10 +118,10 @@ type spawning struct {
 	paths     []string // fields whose flags were given
 	prefix    string   // in front of the sockets' names, with its dot; empty: none
 	prune     bool     // delete sockets without a function
-	terse     bool
-	replaces  bool // a commit takes the place of dev's saves
-	pending   bool // other code serves until the new one has started
-	sockets   []string
+	forDev
+	replaces bool // a commit takes the place of dev's saves, or these that of a commit
+	pending  bool // other code serves until the new one has started
+	sockets  []string
 
 	before, now map[string]inCode // what the code says of its functions' sockets: that which serves, and the new one
 }
@@ -262,11 +267,14 @@ func (s *spawning) sameCode(there *messages.Object) error {
 		return nil
 	}
 	return otherCode{messages.Errorf(messages.Conflict, "spawn", "processor "+there.Name, "it exists, and runs module %s of %s", has.GetModule(), withoutUser(has.GetGitrepo())).
-		WithHint("choose another name with -n, put one in front (--prefix NAME), or change this one: flowcli update processor -n %s -g … -m …", there.Name)}
+		WithHint("choose another name with -n, put one in front (--prefix NAME), or change this one: flowcli update processor -n %s -g … -m …", there.Name), s.areSavesOf(has)}
 }
 
 // otherCode is what sameCode refuses.
-type otherCode struct{ error }
+type otherCode struct {
+	error
+	replaceable bool // by dev --replace
+}
 
 func (o otherCode) Unwrap() error { return o.error }
 

@@ -18,7 +18,7 @@ func (s *spawning) settleSource(ctx context.Context) error {
 		return err
 	}
 	has, wants := there.Object.GetProcessor(), s.processor.GetProcessor()
-	s.replaces = has.GetModule() == wants.Module && hasSavesOf(has.GetGitrepo(), wants.Gitrepo)
+	s.replaces = has.GetModule() == wants.Module && hasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.replace && s.areSavesOf(has)
 	if err := s.sameCode(there.Object); err != nil {
 		return err
 	}
@@ -48,4 +48,11 @@ func (s *spawning) settleSource(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// areSavesOf says that saves are spawned of the directory whose commits a processor runs, so that `spawn -g .` leads back.
+// They have none of its branches, tags and commits.
+func (s *spawning) areSavesOf(has *messages.Processor) bool {
+	wants := s.processor.GetProcessor()
+	return has.GetModule() == wants.Module && hasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
 }

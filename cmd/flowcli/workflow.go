@@ -117,6 +117,9 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 			}
 			request.Data = &list
 		}
+		if request.Data != nil && ignoresInput(text) {
+			c.notef("%s no part gets the value that is given: the tree begins with its own (over, tuples, input: false)", c.paint(c.err, yellow, "Warning:"))
+		}
 		if *dry {
 			return c.checkWorkflow(cmd.Context(), request)
 		}
@@ -129,6 +132,16 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		return c.call(cmd.Context(), request, f)
 	}
 	return cmd
+}
+
+// ignoresInput says that a tree does the same whatever comes in. What is wrong with one, a node says.
+func ignoresInput(document string) bool {
+	root, err := tree.Read([]byte(document))
+	if err != nil {
+		return false
+	}
+	parts, _ := root.Numbered()
+	return !tree.UsesInput(parts, 0)
 }
 
 var treeEndings = []string{".yaml", ".yml", ".json"}

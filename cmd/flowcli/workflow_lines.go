@@ -19,14 +19,15 @@ func (c *cli) linesOf(ctx context.Context, file string) (string, error) {
 	}
 	lines := []string{}
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
+		line = strings.TrimPrefix(line, "\ufeff") // of each file that cat has joined
 		if strings.TrimSpace(line) != "" {
 			lines = append(lines, line)
 		}
 	}
+	if strings.Contains(text, "\x00") {
+		return "", messages.Errorf(messages.Invalid, "read", file, "it is no text, or UTF-16 without a byte order mark").WithHint("unpack it first, or save it as UTF-8")
+	}
 	if i := slices.IndexFunc(lines, func(line string) bool { return !utf8.ValidString(line) }); i >= 0 {
-		if strings.Contains(text, "\x00") {
-			return "", messages.Errorf(messages.Invalid, "read", file, "it is no text").WithHint("unpack it first, or save it as text")
-		}
 		return "", messages.Errorf(messages.Invalid, "read", file, "the line %.60q is not UTF-8 text", lines[i]).
 			WithHint("if it is Latin-1: iconv -f latin1 -t utf-8 FILE | flowcli workflow run … --lines -")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
@@ -23,7 +24,8 @@ func newWorkflowShow(c *cli) *cobra.Command {
 name, it prints the tree, as "workflow save" takes it. Otherwise a name is that of the latest
 workflow which has it in its file.
 
---path shows one part, or one member of a map; of a step, also what it got, gave and printed.`,
+--path shows one part, or one member of a map; of a step, also what it got, gave and printed; of an
+event that is waited for, what is to be answered.`,
 		Example: `flowcli workflow show 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli workflow show last --path 1.4711
 flowcli workflow show nightly > nightly.yaml`,
@@ -83,7 +85,28 @@ func (c *cli) showPart(ctx context.Context, id, path string) error {
 	case failure != nil && (path == "" || path == tree.Root || strings.HasPrefix(failure.Path+".", path+".")):
 		fmt.Fprintf(c.out, "%s failed: %s\n", tree.Place(failure.Path), failureText(failure))
 	}
+	c.showQuestions(ctx, net, info.Call, path)
 	return nil
+}
+
+// showQuestions prints the beginning of what came into the first events that are waited for at a path; all of it, if there
+// is one at a path that was named. The tree does without what a node does not tell.
+func (c *cli) showQuestions(ctx context.Context, net *client.Client, call *messages.CallInfo, path string) {
+	const mostEvents, mostCharacters = 10, 200
+	events := slices.DeleteFunc(slices.Clone(call.Awaits), func(e *messages.Awaited) bool {
+		return path != "" && path != tree.Root && !strings.HasPrefix(e.Path+".", path+".")
+	})
+	for _, e := range events[:min(len(events), mostEvents)] {
+		question, err := net.GetQuestion(ctx, &messages.QuestionRequest{Id: call.Id, Event: e.Event, Path: e.Path})
+		if err != nil || question.Value == "null" {
+			continue
+		}
+		text := question.Value
+		if head := fmt.Sprintf("%.*s", mostCharacters, text); head != text && (path == "" || len(events) > 1) {
+			text = head + "… (--path shows all)"
+		}
+		fmt.Fprintf(c.out, "%s asks about: %s\n", tree.Place(e.Path), text)
+	}
 }
 
 // checkWorkflow has the network check a workflow, and shows what would run.

@@ -33,9 +33,54 @@ func (fakeWorkflows) Check(_ context.Context, r *connect.Request[messages.RunReq
 	return connect.NewResponse(&messages.WorkflowInfo{Lines: []string{"checked with " + r.Msg.GetData()}}), nil
 }
 
+func (fakeWorkflows) GetQuestion(_ context.Context, r *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
+	return connect.NewResponse(&messages.Question{Value: `"` + strings.Repeat(r.Msg.Path, 300) + `"`}), nil
+}
+
+func TestAnEventShowsWhatItAsksAbout(t *testing.T) {
+	f := callsIn("running")
+	id := f.calls[0].Id
+	f.calls[0].Awaits = []*messages.Awaited{{Event: "a", Path: "1"}, {Event: "a", Path: "2"}}
+	cut := func(path string) string {
+		return "part " + path + ` asks about: "` + strings.Repeat(path, 199) + "… (--path shows all)\n"
+	}
+	s := newShell(t, f)
+	wants(t, s.run("workflow", "show", id), 0, id+"\nrunning\n"+cut("1")+cut("2"))
+	if r := s.run("workflow", "show", id, "--path", "2"); !strings.HasSuffix(r.out, `part 2 asks about: "`+strings.Repeat("2", 300)+"\"\n") || strings.Contains(r.out, "part 1") {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestAWaitingWorkflowIsFoundByTheOneAroundIt(t *testing.T) {
+	f := callsIn("running", "running", "running")
+	f.calls[0].Socket = "top"
+	for i, call := range f.calls[1:] {
+		call.Flowparent, call.Parent = f.calls[i].Id, f.calls[i].Id
+	}
+	f.calls[2].IsWorkflow = true
+	f.calls[2].Awaits = []*messages.Awaited{{Event: "approved", Path: "1"}}
+	if r := newShell(t, f).run("workflow", "ls", "--waiting", "top"); !strings.Contains(r.out, ", within top") || !strings.Contains(r.out, f.calls[2].Id) {
+		t.Errorf("%+v", r)
+	}
+}
+
 func TestADryRunOnlyChecks(t *testing.T) {
 	f := socketIn()
 	wants(t, newShell(t, f).pipe("map: "+doThis, "workflow", "run", "-", "--dry-run", "--data", "[1]"), 0, "checked with [1]\n")
+}
+
+func TestAValueThatNoPartGetsIsWarnedOf(t *testing.T) {
+	for document, want := range map[string]bool{"map: " + doThis: false, "{map: " + doThis + ", over: [test]}": true} {
+		if r := newShell(t, socketIn()).pipe(document, "workflow", "run", "-", "--dry-run", "--data", "[1]"); r.code != 0 || strings.Contains(r.err, "no part gets the value") != want {
+			t.Errorf("%s: %+v", document, r)
+		}
+	}
+}
+
+func TestASocketWithoutWorkflowsOfItsNameLeadsToItsCalls(t *testing.T) {
+	if r := newShell(t, socketIn()).run("workflow", "ls", doThis); r.code != 0 || !strings.Contains(r.err, "flowcli ls calls --socket "+doThis) {
+		t.Errorf("%+v", r)
+	}
 }
 
 func TestAPathShowsWhatItsStepPrinted(t *testing.T) {
@@ -112,10 +157,11 @@ func TestTheLinesOfAFileComeIntoAWorkflow(t *testing.T) {
 	if got := last[*messages.RunRequest](t, f).GetData(); got != `["Müller"," Åse"]` {
 		t.Errorf("what came in is %q", got)
 	}
-	s.pipe("a\nb", "workflow", "run", each, "--lines", "-")
+	s.pipe("a\n\ufeffb", "workflow", "run", each, "--lines", "-")
 	if got := last[*messages.RunRequest](t, f).GetData(); got != `["a","b"]` {
 		t.Errorf("from stdin came %q", got)
 	}
+	complains(t, s.pipe("a\x00\n\x00", "workflow", "run", each, "--lines", "-"), 2, "UTF-16 without")
 	complains(t, s.run("workflow", "run", each, "--lines", latin), 2, `M\xfcller`, "iconv")
 	complains(t, s.run("workflow", "run", each, "--lines", names, "--data", "1"), 2, "--data has it")
 	complains(t, s.run("workflow", "run", each, "--lines", ""), 3, "no such file")

@@ -157,6 +157,8 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 	data := defineData(cmd, "what comes in there, in place of what came in before; - reads it from stdin")
 	same := flags.Bool("same-code", false, "run the code that the old one was sent for, and not today's")
 	wait := flags.Bool("wait", false, "wait for its end, and print the result")
+	timeout := &durationValue{bare: second}
+	flags.Var(timeout, "timeout", "wait as with --wait, for so long; a bare number is seconds")
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
 		request := &messages.RerunRequest{From: *from, Owner: c.asUser, SameCode: *same}
 		var err error
@@ -175,8 +177,8 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 		if sent.Warning != "" {
 			c.notef("%s", sent.Warning)
 		}
-		if *wait {
-			call, err := c.awaitWorkflow(cmd.Context(), net, sent.Id, 0)
+		if *wait || cmd.Flag("timeout").Changed {
+			call, err := c.awaitWorkflow(cmd.Context(), net, sent.Id, timeout.time)
 			if err != nil {
 				return err
 			}
@@ -207,11 +209,14 @@ func (c *cli) listAwaiting(ctx context.Context, f *callsFlags) error {
 	if err != nil {
 		return err
 	}
+	around := newSurroundings(net)
 	var found *messages.ListCallsResponse
 	if f.name == "" {
 		found, err = net.ListCalls(ctx, &messages.ListCallsRequest{Awaiting: true, Rows: int32(f.rows), Page: int32(f.page)})
 	} else {
-		found, _, err = c.someWorkflows(ctx, net, &messages.ListCallsRequest{Awaiting: true, Rows: rowsAtOnce}, f, f.hasOtherName)
+		found, _, err = c.someWorkflows(ctx, net, &messages.ListCallsRequest{Awaiting: true, Rows: rowsAtOnce}, f, func(call *messages.CallInfo) bool {
+			return f.hasOtherName(call) && f.hasOtherName(around.outermost(ctx, call))
+		})
 	}
 	if err != nil {
 		return err
@@ -224,19 +229,23 @@ func (c *cli) listAwaiting(ctx context.Context, f *callsFlags) error {
 	}
 	var rows [][]string
 	for _, call := range found.Calls {
+		name := call.Name
+		if outer := around.outermost(ctx, call).Socket; !c.csv && outer != call.Socket {
+			name += ", within " + outer
+		}
 		for _, e := range call.Awaits {
 			until := ""
 			if e.Until != 0 {
 				until = clock(e.Until)
 			}
-			rows = append(rows, []string{call.Id, call.Name, e.Event, e.Path, clock(e.Since), until})
+			rows = append(rows, []string{call.Id, name, e.Event, e.Path, clock(e.Since), until})
 		}
 	}
 	if err := c.table([]string{"ID", "Name", "Event", "Path", "Since", "Until"}, rows); err != nil || c.csv {
 		return err
 	}
 	if found.Total > 0 {
-		c.notef("answer with: flowcli workflow answer ID EVENT")
+		c.notef("see what is asked: flowcli workflow show ID; answer with: flowcli workflow answer ID EVENT")
 	}
 	return nil
 }

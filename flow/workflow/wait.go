@@ -95,6 +95,20 @@ func Awaits(view kv.View, place uint64) (all []Waiting) {
 	return all
 }
 
+// Question gives what came into the event at a path; nil: none waits there.
+func Question(view kv.View, place uint64, path string) []byte {
+	for _, w := range Awaits(view, place) {
+		if w.Path != path {
+			continue
+		}
+		if input, _ := view.Get(inputKey(w.Place, w.Part)); len(input) > 0 {
+			return bytes.Clone(input)
+		}
+		return orNull(nil)
+	}
+	return nil
+}
+
 // Awaiting gives the places of all workflows that wait for an event, in order.
 func Awaiting(view kv.View) (places []uint64) {
 	for k := range view.Scan([]byte(awaited), kv.PrefixEnd([]byte(awaited))) {

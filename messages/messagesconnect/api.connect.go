@@ -170,6 +170,8 @@ const (
 	WorkflowsResumeProcedure = "/flow.v1.Workflows/Resume"
 	// WorkflowsAnswerProcedure is the fully-qualified name of the Workflows's Answer RPC.
 	WorkflowsAnswerProcedure = "/flow.v1.Workflows/Answer"
+	// WorkflowsGetQuestionProcedure is the fully-qualified name of the Workflows's GetQuestion RPC.
+	WorkflowsGetQuestionProcedure = "/flow.v1.Workflows/GetQuestion"
 	// WorkflowsGetProcedure is the fully-qualified name of the Workflows's Get RPC.
 	WorkflowsGetProcedure = "/flow.v1.Workflows/Get"
 	// WorkflowsCheckProcedure is the fully-qualified name of the Workflows's Check RPC.
@@ -1988,6 +1990,9 @@ type WorkflowsClient interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answer answers an event that a workflow waits for, or refuses it.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// GetQuestion gives what came into an event that a workflow waits for: that which is
+	// to be answered. The event is named as for Answer.
+	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
 	// Get gives a workflow's tree with what has become of each part.
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
 	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
@@ -2033,6 +2038,12 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 			connect.WithSchema(workflowsMethods.ByName("Answer")),
 			connect.WithClientOptions(opts...),
 		),
+		getQuestion: connect.NewClient[messages.QuestionRequest, messages.Question](
+			httpClient,
+			baseURL+WorkflowsGetQuestionProcedure,
+			connect.WithSchema(workflowsMethods.ByName("GetQuestion")),
+			connect.WithClientOptions(opts...),
+		),
 		get: connect.NewClient[messages.GetWorkflowRequest, messages.WorkflowInfo](
 			httpClient,
 			baseURL+WorkflowsGetProcedure,
@@ -2056,13 +2067,14 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 
 // workflowsClient implements WorkflowsClient.
 type workflowsClient struct {
-	rerun   *connect.Client[messages.RerunRequest, messages.SubmitResponse]
-	pause   *connect.Client[messages.SteerRequest, messages.CallInfo]
-	resume  *connect.Client[messages.SteerRequest, messages.CallInfo]
-	answer  *connect.Client[messages.AnswerRequest, messages.CallInfo]
-	get     *connect.Client[messages.GetWorkflowRequest, messages.WorkflowInfo]
-	check   *connect.Client[messages.RunRequest, messages.WorkflowInfo]
-	members *connect.Client[messages.MembersRequest, messages.MembersResponse]
+	rerun       *connect.Client[messages.RerunRequest, messages.SubmitResponse]
+	pause       *connect.Client[messages.SteerRequest, messages.CallInfo]
+	resume      *connect.Client[messages.SteerRequest, messages.CallInfo]
+	answer      *connect.Client[messages.AnswerRequest, messages.CallInfo]
+	getQuestion *connect.Client[messages.QuestionRequest, messages.Question]
+	get         *connect.Client[messages.GetWorkflowRequest, messages.WorkflowInfo]
+	check       *connect.Client[messages.RunRequest, messages.WorkflowInfo]
+	members     *connect.Client[messages.MembersRequest, messages.MembersResponse]
 }
 
 // Rerun calls flow.v1.Workflows.Rerun.
@@ -2083,6 +2095,11 @@ func (c *workflowsClient) Resume(ctx context.Context, req *connect.Request[messa
 // Answer calls flow.v1.Workflows.Answer.
 func (c *workflowsClient) Answer(ctx context.Context, req *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	return c.answer.CallUnary(ctx, req)
+}
+
+// GetQuestion calls flow.v1.Workflows.GetQuestion.
+func (c *workflowsClient) GetQuestion(ctx context.Context, req *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
+	return c.getQuestion.CallUnary(ctx, req)
 }
 
 // Get calls flow.v1.Workflows.Get.
@@ -2112,6 +2129,9 @@ type WorkflowsHandler interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answer answers an event that a workflow waits for, or refuses it.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// GetQuestion gives what came into an event that a workflow waits for: that which is
+	// to be answered. The event is named as for Answer.
+	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
 	// Get gives a workflow's tree with what has become of each part.
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
 	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
@@ -2153,6 +2173,12 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 		connect.WithSchema(workflowsMethods.ByName("Answer")),
 		connect.WithHandlerOptions(opts...),
 	)
+	workflowsGetQuestionHandler := connect.NewUnaryHandler(
+		WorkflowsGetQuestionProcedure,
+		svc.GetQuestion,
+		connect.WithSchema(workflowsMethods.ByName("GetQuestion")),
+		connect.WithHandlerOptions(opts...),
+	)
 	workflowsGetHandler := connect.NewUnaryHandler(
 		WorkflowsGetProcedure,
 		svc.Get,
@@ -2181,6 +2207,8 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 			workflowsResumeHandler.ServeHTTP(w, r)
 		case WorkflowsAnswerProcedure:
 			workflowsAnswerHandler.ServeHTTP(w, r)
+		case WorkflowsGetQuestionProcedure:
+			workflowsGetQuestionHandler.ServeHTTP(w, r)
 		case WorkflowsGetProcedure:
 			workflowsGetHandler.ServeHTTP(w, r)
 		case WorkflowsCheckProcedure:
@@ -2210,6 +2238,10 @@ func (UnimplementedWorkflowsHandler) Resume(context.Context, *connect.Request[me
 
 func (UnimplementedWorkflowsHandler) Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Answer is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.GetQuestion is not implemented"))
 }
 
 func (UnimplementedWorkflowsHandler) Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {

@@ -18,6 +18,7 @@ test("a workflow is held, let go and cancelled", async () => {
   const page = await visitor.visit(`${network.url}/ui/calls/${sent.running}`);
   await page.getByRole("button", { name: "Pause" }).click();
   await page.getByRole("button", { name: "Resume" }).click();
+  assert.equal(await page.getByRole("navigation", { name: "Views" }).locator("[aria-current]").textContent(), "Workflows");
   await page.getByRole("button", { name: "Pause" }).waitFor();
   await page.getByRole("button", { name: "Cancel", exact: true }).click();
   await page.getByRole("button", { name: "Cancel it" }).click();
@@ -66,8 +67,9 @@ test("the members of a map are answered one by one", async () => {
   const page = await visitor.visit(`${network.url}/ui/workflows`);
   await page.getByRole("link", { name: "each member 1" }).click();
   await page.getByText("This is member 1 of workflow").getByRole("link").click();
-  for (const [path, typed] of [["1.0", "looks good"], ["0.0", "7"]] as const) {
+  for (const [path, about, typed] of [["1.0", "2", "looks good"], ["0.0", "1", "7"]] as const) {
     await page.getByRole("row", { name: `${path} waiting` }).getByRole("button", { name: "Answer…" }).click();
+    await page.getByRole("group", { name: "What is asked about" }).getByText(about, { exact: true }).waitFor();
     await page.getByLabel("Answer, as JSON").fill(typed);
     await page.getByRole("button", { name: "Answer", exact: true }).click();
   }
@@ -86,7 +88,25 @@ test("the call of a saved workflow shows its tree, and no step of one within it"
   const { id } = await network.run("above", '["alps"]');
   const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
   for (const name of [/below failed .*no ink/, /media.poster not begun/]) await page.getByRole("row", { name }).waitFor();
+  assert.deepEqual(await page.locator(".timeline > .failed span").allTextContents(), ["its workflow"]); // and not the attempt that answered with it
   await page.getByRole("button", { name: "Run again from where it failed…" }).waitFor();
+  await visitor.done(page);
+});
+
+test("what a node warns of with a rerun is read before the new workflow is shown", async () => {
+  const { id = "" } = await network.ask("Tasks/Submit", { workflow: '{"event": "ok"}' });
+  await network.ask("Tasks/CancelCall", { id });
+  const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
+  // A node warns only on a closed network.
+  await page.route("**/flow.v1.Workflows/Rerun", async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), warning: "its dead letter stays" } }));
+  await page.getByRole("button", { name: "Run all of it again…" }).click();
+  await page.getByRole("button", { name: "Run again", exact: true }).click();
+  await page.getByRole("dialog").getByText("its dead letter stays").waitFor();
+  assert.ok(page.url().endsWith(id));
+  await page.getByRole("button", { name: "Show the new workflow" }).click();
+  await page.getByRole("button", { name: "Cancel", exact: true }).click();
+  await page.getByRole("button", { name: "Cancel it" }).click();
+  assert.ok(!page.url().endsWith(id));
   await visitor.done(page);
 });
 

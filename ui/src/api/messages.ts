@@ -63,6 +63,7 @@ export interface Methods {
   "Workflows/Pause": { takes: SteerRequest; gives: CallInfo };
   "Workflows/Resume": { takes: SteerRequest; gives: CallInfo };
   "Workflows/Answer": { takes: AnswerRequest; gives: CallInfo };
+  "Workflows/GetQuestion": { takes: QuestionRequest; gives: Question };
   "Workflows/Get": { takes: GetWorkflowRequest; gives: WorkflowInfo };
   "Workflows/Check": { takes: RunRequest; gives: WorkflowInfo };
   "Workflows/Members": { takes: MembersRequest; gives: MembersResponse };
@@ -1468,6 +1469,16 @@ export interface AnswerRequest {
   refuse?: boolean;
   reason?: string;
   owner?: string;
+}
+
+export interface QuestionRequest {
+  id?: string;
+  event?: string;
+  path?: string;
+}
+
+export interface Question {
+  value?: string;
 }
 
 export interface GetWorkflowRequest {

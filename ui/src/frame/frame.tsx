@@ -4,6 +4,7 @@ import type { NetworkInfo } from "../api/messages";
 import { href, Link, usePlace } from "../place";
 import { age, useNow } from "../look/time";
 import { useSession } from "../api/session";
+import { useBelonging } from "./belongs";
 import { Login, Who } from "./login";
 import { Search } from "./search";
 import { Old } from "../look/parts";
@@ -14,7 +15,8 @@ import { views } from "./views";
 
 /** Frame is what stands around each view: where one can go, and whether the network is well. */
 export function Frame({ children }: { children: ReactNode }) {
-  const { path } = usePlace();
+  const place = usePlace();
+  const path = useBelonging() ?? place.path;
   const network = useLive("Objects/GetNetwork", {}, 3000);
   const { needed } = useSession();
   const failed = useFailedToday(!!network.data).live.data;

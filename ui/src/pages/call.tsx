@@ -8,6 +8,7 @@ import { Text, Value } from "../look/text";
 import { between, Since, Time } from "../look/time";
 import { refresh, useLive } from "../live/live";
 import { choose, go, href, Link, usePlace } from "../place";
+import { useBelongsTo } from "../frame/belongs";
 import { Steer } from "../workflow/actions";
 import { Tree } from "../workflow/view";
 import { Log } from "./log";
@@ -43,6 +44,7 @@ function Whole({ call }: { call: CallInfo }) {
   // The call of a saved workflow, or of a function that answered with one, stands for that.
   const answered = useLive("Tasks/GetCall", call.workflow ? { id: call.workflow, arguments: true, inner: true } : undefined, 1000).data;
   const workflow = call.isWorkflow ? call : answered;
+  useBelongsTo(call.isWorkflow || call.workflow ? "/workflows" : undefined);
   const tabs = [...(workflow ? [["", "Parts"], ["details", "Details"]] : [["", "Details"]]), ...(call.isWorkflow ? [["run", "Provenance"]] : [["log", "Log"], ["run", "Provenance"], ["compare", "Compare"]])];
   return (
     <section>

@@ -31,12 +31,13 @@ export function parts(call: CallInfo, now: number): Part[] {
       add("wait", at, found.at(-1)?.kind === "failed" ? retrying : "");
       running = event;
     } else if (running && ["postrun", "retry", "release", "lost", "cancel"].includes(event.name ?? "")) {
-      const good = event.name === "postrun" && call.state === "finished";
+      const good = event.name === "postrun" && (call.state === "finished" || !!call.workflow); // what it answered with may fail, or go on
       add(good ? "good" : event.name === "cancel" || event.name === "release" ? "gone" : "failed", at, label(running), event.note);
       running = undefined;
     }
   }
   if (running) add(ended(call.state) ? (call.state === "finished" ? "good" : "failed") : "run", end, label(running));
+  else if (call.workflow) add(!ended(call.state) ? "run" : call.state === "finished" ? "good" : call.state === "cancelled" ? "gone" : "failed", end, "its workflow");
   else if (!ended(call.state)) add("wait", end, "", call.waiting);
   return found;
 }

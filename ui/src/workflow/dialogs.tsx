@@ -2,8 +2,9 @@ import { useState } from "react";
 import { ask, told, type Refusal } from "../api/ask";
 import type { Awaited, SubmitResponse } from "../api/messages";
 import { refresh } from "../live/live";
+import { useOnce } from "../live/once";
 import { Dialog, Problem } from "../look/parts";
-import { Text } from "../look/text";
+import { Text, Value } from "../look/text";
 import { go, href } from "../place";
 
 /** asJSON takes words as a text. What begins like JSON stays as it is: the node says what is wrong with it. */
@@ -21,6 +22,7 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
   const [data, setData] = useState("");
   const [reason, setReason] = useState("");
   const [error, setError] = useState<Refusal>();
+  const question = useOnce("Workflows/GetQuestion", { id, event: awaited.event ?? "", path: awaited.path ?? "" });
   const answer = (refuse: boolean) => {
     setError(undefined);
     ask("Workflows/Answer", { id, event: awaited.event ?? "", path: awaited.path ?? "", ...(refuse ? { refuse, reason } : data.trim() ? { data: asJSON(data) } : {}) }).then(
@@ -30,6 +32,10 @@ export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awai
   };
   return (
     <Dialog title={`Answer “${awaited.event}”`} close={close}>
+      <div className="question" role="group" aria-label="What is asked about">
+        <span className="muted">What is asked about</span>
+        {question.error ? <Problem error={question.error} /> : question.data ? <Value json={question.data.value === "null" ? undefined : question.data.value} /> : <span className="muted">…</span>}
+      </div>
       <label>
         Answer, as JSON or as words; it may be empty
         <textarea rows={3} spellCheck={false} value={data} onChange={(event) => setData(event.target.value)} autoFocus />

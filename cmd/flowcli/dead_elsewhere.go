@@ -1,0 +1,46 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// findsElsewhere lets a command say where the dead letter is if it was given the ID of a step, or of a saved workflow's run.
+// It does not take that letter unasked: it stands for more work than was named.
+func (c *cli) findsElsewhere(cmd *cobra.Command) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
+		err := run(cmd, ids)
+		if len(ids) != 1 || !errors.Is(err, messages.NotFound) {
+			return err
+		}
+		letter := c.letterAround(cmd.Context(), ids[0])
+		if letter == nil {
+			return err
+		}
+		refusal := messages.Errorf(messages.NotFound, cmd.Name(), "dead letter "+ids[0], "there is none: it has failed as a part of %s (%s), which is the dead letter", letter.Id, letter.Socket)
+		if cmd.Name() == "redrive" && !letter.IsWorkflow {
+			return refusal.WithHint("`flowcli workflow rerun %s` goes on where it failed; `flowcli dead redrive %[1]s` starts from the beginning", letter.Id)
+		}
+		return refusal.WithHint("flowcli dead %s %s", cmd.Name(), letter.Id)
+	}
+	return cmd
+}
+
+// letterAround gives the call of the dead letter that a failed call is a part of; nil: none is found.
+func (c *cli) letterAround(ctx context.Context, id string) *messages.CallInfo {
+	net, err := c.connect()
+	if err != nil {
+		return nil
+	}
+	call, err := net.GetCall(ctx, id, false)
+	if err != nil || call.Error == nil || !call.IsWithin() {
+		return nil
+	}
+	letter, _ := net.GetDead(ctx, newSurroundings(net).outermost(ctx, call).Id)
+	return letter.GetCall()
+}
