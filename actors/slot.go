@@ -43,7 +43,7 @@ type slot struct {
 	resting    bool // the next worker starts with the next call
 	surplus    bool // its worker is to end once it has shown that the code starts
 	queueing   alarmClock
-	finished   time.Time     // when the last call ended, if none has come since
+	emptied    time.Time     // when the last call ended, if none has come since
 	nextIn     time.Duration // how soon after the last call another one came; 0: not soon
 
 	watching alarmClock // how long the running call takes

@@ -112,17 +112,16 @@ func (s *slot) leaveCPU(c actor.Context) {
 }
 
 // learn notes how soon a call has come after the last one here had ended. From a full mailbox
-// it comes at once; where calls are few, no CPU is to be kept for the next. It learns while calls
-// are left here too, or the first one that is a little late would cost the slot its turn.
+// it comes at once; where calls are few, no CPU is to be kept for the next.
 func (s *slot) learn() {
-	if s.finished.IsZero() {
+	if s.emptied.IsZero() {
 		return
 	}
 	// Within one tick of the clock is soon, too.
-	if s.nextIn = max(time.Since(s.finished), 1); s.nextIn > onTheWay {
+	if s.nextIn = max(time.Since(s.emptied), 1); s.nextIn > onTheWay {
 		s.nextIn = 0
 	}
-	s.finished = time.Time{}
+	s.emptied = time.Time{}
 }
 
 // passOn lets who waits for a CPU have this one, when it is its turn: nothing more is

@@ -126,7 +126,10 @@ func (s *slot) finish(c actor.Context, m *done) {
 	s.life.calls.Add(int64(len(m.some)))
 	s.worn = m.worn
 	s.renew(c)
-	s.since, s.finished = now, now
+	s.since = now
+	if len(s.queue) == 0 {
+		s.emptied = now
+	}
 	s.unlend(c)
 	s.passOn(c)
 	s.endAborted(c)
