@@ -240,9 +240,10 @@ func (x *PartInfo) GetCounts() map[string]uint32 {
 
 type QuestionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`       // of a workflow, or of a call whose function answers with one
-	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"` // its name
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`   // of the part, if several wait for that event
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                 // of a workflow, or of a call whose function answers with one
+	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                           // its name
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`                             // of the part, if several wait for that event
+	SmallOnly     bool                   `protobuf:"varint,4,opt,name=small_only,json=smallOnly,proto3" json:"small_only,omitempty"` // a value of more than 256 KiB is left out
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -298,9 +299,17 @@ func (x *QuestionRequest) GetPath() string {
 	return ""
 }
 
+func (x *QuestionRequest) GetSmallOnly() bool {
+	if x != nil {
+		return x.SmallOnly
+	}
+	return false
+}
+
 type Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"` // JSON text; null: nothing came in
+	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"` // JSON text; null: nothing came in; empty: it was left out
+	Size          uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`  // bytes of that text
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,6 +349,13 @@ func (x *Question) GetValue() string {
 		return x.Value
 	}
 	return ""
+}
+
+func (x *Question) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
 }
 
 type MembersRequest struct {
@@ -10405,13 +10421,16 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06counts\x18\x06 \x03(\v2\x1d.flow.v1.PartInfo.CountsEntryR\x06counts\x1a9\n" +
 	"\vCountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"K\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"j\n" +
 	"\x0fQuestionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\tR\x05event\x12\x12\n" +
-	"\x04path\x18\x03 \x01(\tR\x04path\" \n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12\x1d\n" +
+	"\n" +
+	"small_only\x18\x04 \x01(\bR\tsmallOnly\"4\n" +
 	"\bQuestion\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\tR\x05value\"P\n" +
+	"\x05value\x18\x01 \x01(\tR\x05value\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\"P\n" +
 	"\x0eMembersRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\fR\x05known\x12\x18\n" +

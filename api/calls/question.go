@@ -33,17 +33,17 @@ func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*m
 		return nil, messages.Errorf(messages.Conflict, op, subject, "%d parts wait for %s: %s", len(meant), m.Event, strings.Join(paths, ", ")).
 			WithHint("say which one: --path of flowcli, path of the API")
 	}
-	var value []byte
+	var question *messages.Question
 	if len(meant) == 1 {
-		if value, err = s.cameInto(bounded, meant[0]); err != nil {
+		if question, err = s.cameInto(bounded, meant[0], m.SmallOnly); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
 	}
-	if len(value) == 0 {
-		return nil, messages.Errorf(messages.Conflict, op, subject, "it does not wait for %s now", strings.TrimSuffix(m.Event+" at "+m.Path, " at ")).
+	if question.GetSize() == 0 {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "no part that you may see waits for %s now", strings.TrimSuffix(m.Event+" at "+m.Path, " at ")).
 			WithHint("`flowcli workflow show %s` shows what it waits for", m.Id)
 	}
-	return &messages.Question{Value: string(value)}, nil
+	return question, nil
 }
 
 // allEvents gives a call's own events, and those further in that the caller may see.
@@ -67,8 +67,8 @@ func (s *Service) allEvents(ctx context.Context, op, text string) ([]InnerEvent,
 	return all, err
 }
 
-// cameInto gives the text of what came into an event; nothing, if it has been answered meanwhile.
-func (s *Service) cameInto(ctx context.Context, e InnerEvent) ([]byte, error) {
+// cameInto gives what came into an event; it has no size if that has been answered meanwhile.
+func (s *Service) cameInto(ctx context.Context, e InnerEvent, smallOnly bool) (*messages.Question, error) {
 	if err := s.Allow(ctx, messagesconnect.WorkflowsGetQuestionProcedure, &messages.QuestionRequest{Id: e.Workflow}); err != nil {
 		return nil, err
 	}
@@ -84,12 +84,17 @@ func (s *Service) cameInto(ctx context.Context, e InnerEvent) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, large := messages.ReadReference(standing.GetQuestion())
-	if !large {
-		return standing.GetQuestion(), nil
+	text := standing.GetQuestion()
+	r, large := messages.ReadReference(text)
+	switch {
+	case !large:
+		return &messages.Question{Value: string(text), Size: uint64(len(text))}, nil
+	case smallOnly && r.Size > messages.MaxInline:
+		return &messages.Question{Size: r.Size}, nil
 	}
 	if err := admission.ReservationOf(ctx).ReserveAnswer(ctx, int64(r.Size)); err != nil {
 		return nil, err
 	}
-	return s.cluster.Fetch(ctx, id.Partition(), r)
+	text, err = s.cluster.Fetch(ctx, id.Partition(), r)
+	return &messages.Question{Value: string(text), Size: r.Size}, err
 }

@@ -111,8 +111,8 @@ func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 }
 
 // startOf makes the command that starts a tree, all but the call's id and what goes with it.
-// input is what comes in; nil: nothing does. What is wrong with the tree is a tree.Error. As long as
-// some nodes do not know workflows there is an error of a kind.
+// input is what comes in; nil: the tree's own data, if any. What is wrong with the tree is a tree.Error. As
+// long as some nodes do not know workflows there is an error of a kind.
 func (t *Service) startOf(ctx context.Context, document, input []byte, unknown messages.KindError) (*messages.StartWorkflow, error) {
 	pinned, err := t.moment(ctx, unknown)
 	if err != nil {
@@ -125,6 +125,11 @@ func (t *Service) startOf(ctx context.Context, document, input []byte, unknown m
 	start := &messages.StartWorkflow{Name: root.Name, Pinned: pinned}
 	start.Parts, start.OnError = root.Numbered()
 	args := &messages.Arguments{Positional: [][]byte{document}}
+	if input == nil && root.Data != nil {
+		if input, err = spread.Value(root.Data); err != nil {
+			return start, &tree.Error{Reason: "data: " + err.Error()}
+		}
+	}
 	if input != nil {
 		args.Positional = append(args.Positional, input)
 	}
@@ -296,7 +301,7 @@ func (t *Service) resolvePart(ctx context.Context, p *messages.Part, input bool)
 		}
 	}
 	if p.Kind == messages.PartKind_PART_MAP && len(p.Over) == 0 && !input {
-		return errors.New("a map is over a list, and nothing comes in; give it one: over, or for the whole --data, in Python run(list) or with_input(list)")
+		return errors.New("a map is over a list, and nothing comes in; give it one: over, or for the whole data, --data, or with_input of Python")
 	}
 	if p.Kind != messages.PartKind_PART_STEP {
 		return nil

@@ -28,6 +28,10 @@ const saveLook = 300 * time.Millisecond
 // lastModule is the key in git's configuration under which the module of last time is kept.
 const lastModule = "flow.module"
 
+// hasReplaced is the key that says that saves have taken the place of commits. From then on no socket is deleted
+// unasked: one may have a schedule and settings that no spawn brings back.
+const hasReplaced = "flow.replaced"
+
 // newDev is the verb for people who write functions.
 func newDev(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
@@ -39,7 +43,8 @@ this machine, and goes on until it is interrupted: the functions stay as they we
 
 What .gitignore names is left out, and so are virtual environments. The directory's own
 repository, if it has one, is not touched; once you have committed there, "spawn -g ."
-runs that in the place of the saves, and "dev --replace" the saves in its place again.
+runs that in the place of the saves, and "dev --replace" the saves in its place again. After that,
+the socket of a function that is gone is not deleted unasked any more.
 
 --prefix does not change the names that stand in the code: what a function calls, or
 answers with, goes to the sockets without it.`,
@@ -238,9 +243,16 @@ func (d *development) spawn(ctx context.Context) error {
 	if d.served {
 		d.c.notef("saved; building")
 	}
-	spawn := spawnCommand(d.c, forDev{terse: d.served, replace: d.replace})
+	replace := d.replace && !d.served // a spawn since then has the last word
+	if replace {
+		if _, err := d.git(ctx, "config", hasReplaced, "true"); err != nil {
+			return err
+		}
+	}
+	replaced, _ := d.git(ctx, "config", hasReplaced) // git fails for a key that is not there
+	spawn := spawnCommand(d.c, forDev{saves: true, terse: d.served, replace: replace})
 	spawn.SilenceErrors, spawn.SilenceUsage = true, true
-	spawn.SetArgs([]string{"--gitrepo", fileURL(d.store), "--module", module, "--prefix", d.prefix, "--prune"})
+	spawn.SetArgs([]string{"--gitrepo", fileURL(d.store), "--module", module, "--prefix", d.prefix, fmt.Sprint("--prune=", replaced == "" || d.prefix != "")})
 	err = spawn.ExecuteContext(ctx)
 	if other := new(otherCode); errors.As(err, other) {
 		hint := "--prefix NAME runs these beside it, as sockets NAME." + module + ".…"

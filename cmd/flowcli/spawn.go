@@ -22,6 +22,7 @@ func newSpawn(c *cli) *cobra.Command { return spawnCommand(c, forDev{}) }
 
 // forDev is how dev has a spawn differ.
 type forDev struct {
+	saves   bool // it is dev that spawns
 	terse   bool // it tells what has changed, and not the way there
 	replace bool // saves may take the place of what is committed of their directory
 }

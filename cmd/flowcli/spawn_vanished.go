@@ -39,9 +39,13 @@ func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectRe
 		names = append(names, o.Name)
 		commands = append(commands, "flowcli delete socket "+o.Name)
 	}
+	prunes := "spawn with --prune deletes them, or: "
+	if s.saves {
+		prunes = "if they are to go, save again after: "
+	}
 	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "at commit %s its module has no functions for sockets that are there: %s",
 		short(found.Commit), strings.Join(names, ", ")).
-		WithHint("nothing was changed; spawn with --prune deletes them, or: %s", strings.Join(commands, "; "))
+		WithHint("nothing was changed; %s%s", prunes, strings.Join(commands, "; "))
 }
 
 // pruned deletes sockets; one that holds calls, or that plugs lead to, is

@@ -36,8 +36,9 @@ A tree is a YAML or JSON file of parts. Each part gets what the one before gave:
   event: NAME               when somebody answers; gives: input, answer or both
 
 Any part takes a timeout, and or_else, a part that takes the place of one that failed;
-the whole on_error, a tree that begins when it has failed. Lists take concurrency, and
-errors: stop, finish or collect; steps take retries, retry_delay, timelimit, no_retry.`,
+the whole on_error, a tree that begins when it has failed, and data, the value that comes
+in unless one is given. Lists take concurrency, and errors: stop, finish or collect; steps
+take retries, retry_delay, timelimit, no_retry.`,
 		newWorkflowRun(c), newWorkflowLs(c), newWorkflowShow(c), newWorkflowCancel(c), newWorkflowPause(c), newWorkflowResume(c), newWorkflowAnswer(c), newWorkflowRerun(c),
 		newWorkflowSave(c), newWorkflowRm(c))
 	for _, below := range cmd.Commands() {
@@ -141,7 +142,7 @@ func ignoresInput(document string) bool {
 		return false
 	}
 	parts, _ := root.Numbered()
-	return !tree.UsesInput(parts, 0)
+	return !tree.UsesInput(parts, 0) && !slices.ContainsFunc(parts, func(p *messages.Part) bool { return p.Kind == messages.PartKind_PART_OR_ELSE }) // which is told of it
 }
 
 var treeEndings = []string{".yaml", ".yml", ".json"}

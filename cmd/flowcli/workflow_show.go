@@ -96,14 +96,17 @@ func (c *cli) showQuestions(ctx context.Context, net *client.Client, call *messa
 	events := slices.DeleteFunc(slices.Clone(call.Awaits), func(e *messages.Awaited) bool {
 		return path != "" && path != tree.Root && !strings.HasPrefix(e.Path+".", path+".")
 	})
+	brief := path == "" || len(events) > 1
 	for _, e := range events[:min(len(events), mostEvents)] {
-		question, err := net.GetQuestion(ctx, &messages.QuestionRequest{Id: call.Id, Event: e.Event, Path: e.Path})
+		question, err := net.GetQuestion(ctx, &messages.QuestionRequest{Id: call.Id, Event: e.Event, Path: e.Path, SmallOnly: brief})
 		if err != nil || question.Value == "null" {
 			continue
 		}
 		text := question.Value
-		if head := fmt.Sprintf("%.*s", mostCharacters, text); head != text && (path == "" || len(events) > 1) {
+		if head := fmt.Sprintf("%.*s", mostCharacters, text); head != text && brief {
 			text = head + "… (--path shows all)"
+		} else if text == "" {
+			text = fmt.Sprintf("%d bytes (--path shows them)", question.Size)
 		}
 		fmt.Fprintf(c.out, "%s asks about: %s\n", tree.Place(e.Path), text)
 	}

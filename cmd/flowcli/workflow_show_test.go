@@ -70,7 +70,7 @@ func TestADryRunOnlyChecks(t *testing.T) {
 }
 
 func TestAValueThatNoPartGetsIsWarnedOf(t *testing.T) {
-	for document, want := range map[string]bool{"map: " + doThis: false, "{map: " + doThis + ", over: [test]}": true} {
+	for document, want := range map[string]bool{"map: " + doThis: false, "{map: " + doThis + ", over: [test]}": true, "{map: " + doThis + ", over: [test], or_else: " + doThis + "}": false} {
 		if r := newShell(t, socketIn()).pipe(document, "workflow", "run", "-", "--dry-run", "--data", "[1]"); r.code != 0 || strings.Contains(r.err, "no part gets the value") != want {
 			t.Errorf("%s: %+v", document, r)
 		}

@@ -1,6 +1,7 @@
 package flowtest
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -33,7 +34,7 @@ func WorkflowOf(t testing.TB, name, text, input string) *messages.StartWorkflow 
 		}
 	}
 	m.Call.Arguments = JSONArgs(text)
-	if input != "" {
+	if input = cmp.Or(input, string(root.Data)); input != "" {
 		m.Call.Arguments.Positional = append(m.Call.Arguments.Positional, []byte(input))
 	}
 	return m

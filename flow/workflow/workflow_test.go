@@ -22,6 +22,9 @@ func TestTreesGiveWhatTheGoldenFileSays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if c.Input == nil { // as a node does before the engine sees it
+				c.Input = root.Data
+			}
 			w := newWorld(t, 1)
 			place := w.start(root, c.Input)
 			w.finish(c.Call)

@@ -56,6 +56,8 @@ func (p *Part) wrong(path string) string {
 		return fmt.Sprintf("its name has %d bytes, and %d are the most", len(p.Name), messages.MaxName)
 	case p.OnError != nil && path != "":
 		return "only the root has on_error; or_else goes with any part"
+	case p.Data != nil && path != "":
+		return "only the root has data (with_input of Python); a step has args, a map over"
 	case p.Kind == KindStep && p.Socket == "":
 		return "it names no socket"
 	case p.Kind != KindStep && p.ofStep():

@@ -21,6 +21,7 @@ type form struct {
 
 	run         string
 	name        string
+	data        json.RawMessage
 	args        []json.RawMessage
 	named       map[string]json.RawMessage
 	input       *bool
@@ -51,6 +52,8 @@ func (f *form) plain(name string) any {
 		return &f.run
 	case "name":
 		return &f.name
+	case "data":
+		return &f.data
 	case "args":
 		return &f.args
 	case "named":
@@ -96,7 +99,7 @@ func (f *form) plain(name string) any {
 }
 
 var (
-	common   = []string{"name", "timeout", "or_else", "on_error"}
+	common   = []string{"name", "timeout", "or_else", "on_error", "data"}
 	ofStep   = []string{"args", "named", "input", "only", "spread", "priority", "retries", "retry_delay", "timelimit", "no_retry"}
 	ofList   = []string{"concurrency", "errors"}
 	allKinds = []string{"run", "pipeline", "parallel", "funnel", "map", "segment", "sleep", "event"}
@@ -126,7 +129,7 @@ func (f *form) part() (*Part, error) {
 	case "segment":
 		p, err = f.segments(p)
 	}
-	p.OrElse, p.OnError = f.other("or_else"), f.other("on_error")
+	p.OrElse, p.OnError, p.Data = f.other("or_else"), f.other("on_error"), f.data
 	return p, err
 }
 

@@ -83,6 +83,8 @@ type Part struct {
 	OrElse  *Part // does its work when it has failed, and gets the failure
 	OnError *Part // of the root: begins when the workflow has failed; nobody waits for it
 
+	Data json.RawMessage // of the root: what comes in if it is sent without a value; nil: nothing
+
 	err error // why a function could not build it
 }
 

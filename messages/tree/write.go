@@ -60,6 +60,10 @@ func (w *writer) part(p *Part) {
 	}
 	w.other("or_else", p.OrElse)
 	w.other("on_error", p.OnError)
+	if p.Data != nil {
+		w.key("data")
+		w.Write(p.Data)
+	}
 	w.WriteByte('}')
 }
 

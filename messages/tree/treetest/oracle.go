@@ -22,6 +22,9 @@ var Never = &Failure{Type: "never"}
 // Run is the oracle: the tree as plain recursion, one call after the other. Of several
 // failures it tells the first in reading order.
 func Run(root *tree.Part, input json.RawMessage, f Function) (json.RawMessage, *Failure) {
+	if input == nil {
+		input = root.Data
+	}
 	return oracle{f}.part(root, "", input)
 }
 

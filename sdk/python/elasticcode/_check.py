@@ -5,6 +5,7 @@ Only what the builders of this package can get wrong is looked at.
 
 from __future__ import annotations
 
+import dataclasses
 import json
 from collections.abc import Mapping
 from typing import Any, Callable
@@ -59,6 +60,8 @@ def _apart(part: dict[str, Any]) -> tuple[dict[str, Any], Any]:
 def _wrong(part: Mapping[str, Any], path: str) -> str:
     if "on_error" in part and path:
         return "only the root has on_error; or_else goes with any part"
+    if "data" in part and path:
+        return "only the root has data (with_input of Python); a step has args, a map over"
     if "spread" in part and "run" not in part:
         return "spread goes with a step"
     if part.get("errors", "stop") not in ("", "stop", "finish", "collect"):
@@ -102,6 +105,8 @@ def _wrong_step(part: Mapping[str, Any], functions: Functions, comes_in: bool) -
 
 def keys_are_texts(result: Any) -> None:
     """Raises Refused for a dict that json would write, and a worker does not (flow_runner/results.py)."""
+    if dataclasses.is_dataclass(type(result)):
+        result = [getattr(result, field.name) for field in dataclasses.fields(result)]
     if isinstance(result, dict) and (wrong := [key for key in result if not isinstance(key, str)]):
         raise Refused(f"the result has the key {wrong[0]!r}, and keys of JSON are texts")
     for inner in result.values() if isinstance(result, dict) else result if isinstance(result, (list, tuple)) else ():

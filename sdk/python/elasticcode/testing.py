@@ -17,6 +17,7 @@ import contextlib
 import difflib
 import inspect
 import json
+import threading
 import traceback
 import warnings
 from collections.abc import Coroutine, Iterable, Iterator, Mapping
@@ -72,13 +73,15 @@ class Local(_wire.Here):
         self.functions, self.events = functions, events
         self._run: ContextVar[dict[str, str]] = ContextVar("run")  # what the steps of the present call have in common
         self._keyed: dict[str, tuple[list[Any], dict[str, Any]]] = {}  # what was sent with a key, and how it ended
+        self._turns: dict[str, threading.RLock] = {}  # of threads that send the same key
 
     def call(self, request: Mapping[str, Any]) -> dict[str, Any]:
         if "key" not in request:
             return self._call(request)
-        key, content = request["key"], [request.get(field) for field in ("socket", "workflow", "data", "positional", "named")]
-        if key not in self._keyed:
-            self._keyed[key] = content, self._call(request)
+        key, content = request["key"], [request.get("socket"), request.get("workflow"), request.get("data") if "workflow" in request else _arguments(request)]
+        with self._turns.setdefault(key, threading.RLock()):
+            if key not in self._keyed:
+                self._keyed[key] = content, self._call(request)
         if self._keyed[key][0] != content:
             raise Refused(f"the key {key} was used for another call")
         return dict(self._keyed[key][1])
@@ -102,6 +105,8 @@ class Local(_wire.Here):
 
     def _workflow(self, document: str, given: Any) -> Any:
         root = _values.decode(document)
+        if given is _NOTHING and isinstance(root, dict):
+            given = root.get("data", _NOTHING)
         _check.check(root, self.functions, given is not _NOTHING)
         try:
             return self._part(root, "", given)
@@ -125,12 +130,15 @@ class Local(_wire.Here):
             if inspect.iscoroutine(value):
                 value = _to_its_end(value)
             value, given = value if isinstance(value, _Given) else (value, _NOTHING)
-            text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
-            _check.keys_are_texts(value)
         except Exception as error:
             raise _Failed(_name(type(error)), str(error), path, error) from None
         finally:
             _local.reset(running)
+        try:
+            text = _values.encode(value.document if isinstance(value, Tree) else value, "the result")
+            _check.keys_are_texts(value)
+        except Refused as refusal:
+            raise _Failed("bad_result", str(refusal), path) from None
         if not isinstance(value, Tree):
             return _values.decode(text)
         try:

@@ -67,12 +67,13 @@ def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
     return iter(over)
 
 
-def _outside() -> int:
-    """The stacklevel for a warning of the caller that names the first line outside this package."""
-    frame, level = sys._getframe(1), 1
-    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
+def _warn_unless_used(root: dict[str, Any]) -> None:
+    if _input.is_used(root):
+        return
+    frame, level = sys._getframe(), 1
+    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:  # the warning names the caller's line
         frame, level = frame.f_back, level + 1
-    return level
+    warnings.warn("no part gets the value that is given: the tree begins with its own, as map(elements) and step_without_input(…) do", stacklevel=level)
 
 
 def _documents(parts: Iterable[Part]) -> list[dict[str, Any]]:
@@ -99,8 +100,7 @@ class Tree(Generic[R]):
             request["key"] = str(key)
         if given:
             request["data"] = _values.encode(given[0])
-            if not _input.is_used(self.document):
-                warnings.warn("no part gets the value that is given: the tree begins with its own, as map(elements) and step_without_input(…) do", stacklevel=_outside())
+            _warn_unless_used(self.document)
         return _batch.send(request)
 
     @_guesses.advises(_guesses.FOR_SENDING)
@@ -108,8 +108,9 @@ class Tree(Generic[R]):
         return self.submit(*given, key=key).get()
 
     def with_input(self, value: Any) -> Tree[R]:
-        """The same with the value that its first part gets written in, as a function that answers with it needs it."""
-        return Tree(_input.written_in(self.document, _values.decode(_values.encode(value))))
+        """The same with the value that its first part gets, as a function that answers with it needs it. It is no part of other trees."""
+        _warn_unless_used(self.document)
+        return Tree({**self.document, "data": value})
 
     def then(self, part: Part) -> Tree[Any]:
         """The same with a part behind it, which gets its result. Calling a tree with a part does so and sends it."""

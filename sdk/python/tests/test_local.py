@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import dataclasses
 import json
 import os
 import pickle
@@ -267,27 +268,19 @@ class Calls(unittest.TestCase):
             self.assertEqual(Socket(sample.do_this)("x"), "stand-in")
 
     def test_a_result_has_texts_as_keys(self):
-        with testing.local({"count": lambda: [{"by": {2026: 1}}]}):
-            self.assertRaisesRegex(RemoteError, "has the key 2026", Socket("count"))
+        with testing.local({"count": lambda: [dataclasses.make_dataclass("Count", ["by"])({2026: 1})]}), self.assertRaisesRegex(RemoteError, "has the key 2026") as caught:
+            Socket("count")()
+        self.assertEqual(caught.exception.type, "bad_result")
 
     def test_a_value_that_no_part_gets_is_warned_of(self):
         with testing.local(FUNCTIONS), self.assertWarnsRegex(UserWarning, "no part gets the value") as caught:
             Socket("do_something").map(["test"]).run(["real"])
         self.assertEqual(caught.filename, __file__)
 
-    def test_a_value_that_is_written_in_gives_what_it_gives_when_it_comes_in(self):
-        written = 0
-        for case in GOLDEN["cases"]:
-            if "input" in case and "result" in case and not any(word in json.dumps(case["tree"]) for word in ("event", "or_else")):
-                with self.subTest(case["name"]), testing.local(FUNCTIONS):
-                    try:
-                        tree = Tree(case["tree"]).with_input(case["input"])
-                    except Refused as refusal:
-                        self.assertIn("only steps and maps", str(refusal))
-                        continue
-                    self.assertEqual(plain(tree.run()), case["result"])
-                    written += 1
-        self.assertGreater(written, 8)
+    def test_a_function_answers_with_a_tree_and_its_value(self):
+        tidy = Socket("fail").step().options(or_else=Socket("got"))
+        with testing.local({**FUNCTIONS, "got": lambda why: why["input"], "answer": tidy.with_input}):
+            self.assertEqual(Socket("answer")("a.csv"), "a.csv")
 
     def test_bad_values_name_their_type(self):
         with testing.local(FUNCTIONS):

@@ -1475,10 +1475,12 @@ export interface QuestionRequest {
   id?: string;
   event?: string;
   path?: string;
+  smallOnly?: boolean;
 }
 
 export interface Question {
   value?: string;
+  size?: string;
 }
 
 export interface GetWorkflowRequest {
