@@ -1,6 +1,7 @@
 package raftstore_test
 
 import (
+	"sync"
 	"testing"
 	"time"
 )
@@ -45,15 +46,21 @@ func TestASuccessorStays(t *testing.T) {
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	a.must("add x 1")
 	agree(t, nodes...)
-	c.group.AskedEarly(func() {
-		c.group.ElectNow()
-		eventually(t, "c leads, and b knows", func() bool {
-			leader, _ := b.group.Leader()
-			return c.leads() && leader == "c"
-		})
-	})
+	// b also asks by itself, so c may be asked twice, and the second time when the test is over.
+	asked, elected, stands := make(chan struct{}), make(chan struct{}), make(chan bool, 1)
+	first, answer := sync.OnceFunc(func() { close(asked) }), sync.OnceFunc(func() { close(elected) })
+	defer answer()
+	c.group.AskedEarly(func() { first(); <-elected })
 	n.part("a", "b")
-	if b.group.StandEarly("a") {
+	go func() { stands <- b.group.StandEarly("a") }()
+	<-asked
+	c.group.ElectNow()
+	eventually(t, "c leads, and b knows", func() bool {
+		leader, _ := b.group.Leader()
+		return c.leads() && leader == "c"
+	})
+	answer()
+	if <-stands {
 		t.Error("b stands for election, too")
 	}
 }
