@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -312,13 +311,11 @@ func (s *storm) stuck(err error) {
 	ask("ls", "workers")
 	ask("ls", "calls", "-u", "-a", "-r", "1000")
 	for i, id := range strings.Fields(ask("ls", "calls", "-u", "-a", "-i", "-r", "1000")) {
-		if i%20 == 0 {
+		if i < 20 || i%20 == 0 {
 			ask("explain", "call", id)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(s.w.Dir, "stuck.txt"), []byte(told.String()), 0o644); err != nil {
-		s.t.Error(err)
-	}
+	s.t.Log(told.String()) // the test's folder does not outlive it
 	for _, n := range s.w.Nodes {
 		n.Dump()
 	}

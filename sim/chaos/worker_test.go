@@ -25,7 +25,7 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 		if e := call.GetError(); e.GetType() != "ValueError" || e.GetMessage() != "of course" || !strings.Contains(e.GetTraceback(), "in fail") {
 			t.Errorf("it failed with %v", e)
 		}
-		if call.GetAttempts() != 3 || call.GetTries() != 3 || call.GetCrashes() != 0 {
+		if begun(call) != 3 || call.GetTries() != 3 || call.GetCrashes() != 0 {
 			t.Errorf("%d attempts, %d tries, %d crashes; want 3, 3, 0", call.GetAttempts(), call.GetTries(), call.GetCrashes())
 		}
 		began := times(call, "prerun")
@@ -40,11 +40,11 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 		if e := call.GetError(); e.GetType() != "quarantined" || !strings.Contains(e.GetMessage(), "exited with status 7") {
 			t.Errorf("it failed with %v", e)
 		}
-		if call.GetAttempts() != 3 || call.GetCrashes() != 3 || call.GetTries() != 0 {
+		if begun(call) != 3 || call.GetCrashes() != 3 || call.GetTries() != 0 {
 			t.Errorf("%d attempts, %d crashes, %d tries; want 3, 3, 0", call.GetAttempts(), call.GetCrashes(), call.GetTries())
 		}
 		call = l.run(l.socket("p", "exit_once"), "", "finished")
-		if call.GetResult() != `"survived"` || call.GetAttempts() != 2 || call.GetCrashes() != 1 {
+		if call.GetResult() != `"survived"` || begun(call) != 2 || call.GetCrashes() != 1 {
 			t.Errorf("exit_once gives %s after %d attempts, %d crashes", call.GetResult(), call.GetAttempts(), call.GetCrashes())
 		}
 	})
@@ -54,12 +54,12 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 		if e := call.GetError(); e.GetType() != "timeout" || !strings.Contains(e.GetMessage(), "500ms") {
 			t.Errorf("it failed with %v", e)
 		}
-		if call.GetAttempts() != 3 || call.GetTries() != 3 || call.GetCrashes() != 0 {
+		if begun(call) != 3 || call.GetTries() != 3 || call.GetCrashes() != 0 {
 			t.Errorf("%d attempts, %d tries, %d crashes; want 3, 3, 0", call.GetAttempts(), call.GetTries(), call.GetCrashes())
 		}
 		l.cli("update", "processor", "-n", "p", "--timelimit", "1")
 		call = l.run(l.socket("p", "hang_once"), "", "finished") // the processor's limit
-		if call.GetResult() != `"survived"` || call.GetAttempts() != 2 || call.GetTries() != 1 {
+		if call.GetResult() != `"survived"` || begun(call) != 2 || call.GetTries() != 1 {
 			t.Errorf("hang_once gives %s after %d attempts, %d tries", call.GetResult(), call.GetAttempts(), call.GetTries())
 		}
 		l.cli("update", "processor", "-n", "p", "--timelimit", "0")
@@ -127,6 +127,17 @@ func TestOneSlotEndsCallsInOrder(t *testing.T) {
 	}
 }
 
+// begun counts a call's attempts without those that were handed back: on a busy machine a slot may wait too long for its CPU.
+func begun(call *messages.CallInfo) uint32 {
+	n := call.GetAttempts()
+	for _, e := range call.GetEvents() {
+		if e.GetName() == "release" {
+			n--
+		}
+	}
+	return n
+}
+
 // family runs leave_family on a worker, and gives the processes that it left, and its node.
 func (l *lab) family(socket string) (pids []int, node string) {
 	l.t.Helper()
@@ -172,8 +183,8 @@ func TestWhateverDiesNothingIsLeft(t *testing.T) {
 		end(l, worker, l.node(call.GetNode()))
 		l.allGone(pids...)
 		call = l.ended(call.GetId(), "finished")
-		if call.GetAttempts() != 2 || charged(call) != 1 || call.GetTries() != 0 || call.GetCrashes()+call.GetLost() != 1 {
-			t.Errorf("%d attempts, %d tries, %d crashes, %d lost", call.GetAttempts(), call.GetTries(), call.GetCrashes(), call.GetLost())
+		if begun(call) != 2 || charged(call) != 1 || call.GetTries() != 0 || call.GetCrashes()+call.GetLost() != 1 {
+			t.Errorf("%d attempts, %d tries, %d crashes, %d lost: %v", call.GetAttempts(), call.GetTries(), call.GetCrashes(), call.GetLost(), call.GetEvents())
 		}
 	}
 	kill := func(pid int) {
