@@ -85,7 +85,7 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 	if c.State != messages.CallState_FINISHED && c.State != messages.CallState_FAILED {
 		return ""
 	}
-	unsure, missing := byReference(c, steps), ""
+	unsure, missing, broken := byReference(c, steps), "", ""
 	step := func(socket string, args []json.RawMessage, named map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
 		if event, ok := strings.CutPrefix(socket, treetest.Event); ok && answered(c, event) {
 			return json.RawMessage("null"), nil
@@ -105,10 +105,16 @@ func (w Workflow) ended(c *messages.Call, steps map[string][]*messages.Call) str
 		if same[0].Step.GetLoop().GetPassed() {
 			return nextRound, nil
 		}
+		if r := same[0].Result; len(r) > 0 && len(messages.References(r)) == 0 && !json.Valid(r) {
+			broken = fmt.Sprintf("its step %s gave %q, which is no JSON", asked, r)
+			return nil, treetest.Never
+		}
 		return same[0].Result, nil
 	}
 	result, failed := treetest.Run(w.Tree, w.Input, step)
 	switch passed := c.Step.GetLoop().GetPassed(); {
+	case broken != "":
+		return broken
 	case unsure:
 	case passed && w.endsAsNextRound(step):
 	case passed:

@@ -28,6 +28,7 @@ func TestPlantedViolationsOfWorkflowsAreFound(t *testing.T) {
 			c.State, c.Error = messages.CallState_FAILED, &messages.Failure{Type: "E"}
 		}},
 		{"a member is left out", "never ran", func(_, _, _, c *messages.Call) { c.Arguments.Positional[0] = []byte(`[{"value":"a(in)"}]`) }},
+		{"a result is cut", "no JSON", func(_, a, _, _ *messages.Call) { a.Result = a.Result[:3] }},
 		{"a step did not run", "never ran", func(_, a, _, _ *messages.Call) { a.Step = nil }},
 		{"it fails though nothing has", "its steps give", func(w, _, _, _ *messages.Call) { w.State = messages.CallState_FAILED }},
 	} {
