@@ -47,13 +47,14 @@ func access(t *testing.T, privileges []string) *guarded { return begin(t, true, 
 func begin(t *testing.T, closed bool, privileges []string, more ...func(*api.Config)) *guarded {
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
-	t.Cleanup(transport.CloseIdleConnections)
 	s := &guarded{Server: apitest.Serve(t, func(c *api.Config) {
 		c.Access, c.SQL = api.Access{Closed: func() bool { return closed }, Seal: sealed}, sqlite.Select
 		for _, set := range more {
 			set(c)
 		}
 	}), client: &http.Client{Transport: transport}}
+	// Before the server stops, which gives an open connection of HTTP/2 a second (goAwayTimeout of net/http).
+	t.Cleanup(transport.CloseIdleConnections)
 	_ = s.View(t.Context(), func(view kv.View, _ uint64) error { // the node is started again as a version that knows users
 		nodes, _ := model.List(view, messages.Kind_KIND_NODE, model.Filter{}, "", 1)
 		node := nodes[0]
