@@ -22,6 +22,15 @@ func (e InnerEvent) Is(event, path string) bool {
 	return e.Event == event && (path == "" || strings.HasPrefix(e.Path+".", path+"."))
 }
 
+// MostNamed bounds the events that a refusal names.
+const MostNamed = 10
+
+// Several refuses a request that fits more than one event. named is what the caller may be told of them.
+func Several(op, subject string, meant []InnerEvent, named string) error {
+	return messages.Errorf(messages.Conflict, op, subject, "%d parts wait for %s: %s", len(meant), meant[0].Event, named).
+		WithHint("say which one: --path of flowcli, path of the API")
+}
+
 // InnerEvents gives those of a call, of the first page of waiting workflows in its run that a sight shows; nil: all.
 func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {

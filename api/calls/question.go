@@ -11,9 +11,6 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// mostNamed bounds the parts that a refusal names.
-const mostNamed = 10
-
 // Question gives what came into an event that a call waits for, also by way of a workflow further in.
 func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*messages.Question, error) {
 	const op = "get the question of"
@@ -27,11 +24,10 @@ func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*m
 	meant := slices.DeleteFunc(all, func(e InnerEvent) bool { return !e.Is(m.Event, m.Path) })
 	if len(meant) > 1 {
 		var paths []string
-		for _, e := range meant[:min(len(meant), mostNamed)] {
+		for _, e := range meant[:min(len(meant), MostNamed)] {
 			paths = append(paths, e.Path)
 		}
-		return nil, messages.Errorf(messages.Conflict, op, subject, "%d parts wait for %s: %s", len(meant), m.Event, strings.Join(paths, ", ")).
-			WithHint("say which one: --path of flowcli, path of the API")
+		return nil, Several(op, subject, meant, strings.Join(paths, ", "))
 	}
 	var question *messages.Question
 	if len(meant) == 1 {

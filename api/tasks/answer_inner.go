@@ -15,9 +15,6 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// mostPaths bounds the parts that a refusal names.
-const mostPaths = 10
-
 // answerInner hands an answer that a call has refused on to a workflow that it, or one of its steps, has answered with.
 // Whoever may answer an event need not be allowed to see any of them, and is told only of events that they may answer.
 func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[messages.AnswerRequest], refusal error) (*connect.Response[messages.CallInfo], error) {
@@ -42,8 +39,7 @@ func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[me
 	case len(meant) == 1:
 		inner.Id, inner.Path = meant[0].Workflow, meant[0].OwnPath
 	case len(meant) > 1:
-		return nil, messages.Errorf(messages.Conflict, "answer", "workflow "+m.Id, "%d parts wait for %s: %s", len(meant), m.Event, w.named(ctx, meant)).
-			WithHint("say which one: --path of flowcli, path of the API")
+		return nil, calls.Several("answer", "workflow "+m.Id, meant, w.named(ctx, meant))
 	default:
 		if others := w.named(ctx, all); others != "" {
 			return nil, messages.Errorf(messages.Conflict, "answer", "workflow "+m.Id, "that is not what it waits for: %s", others)
@@ -67,7 +63,7 @@ func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[me
 // named tells of the first events, as far as the caller may answer them.
 func (w *Workflows) named(ctx context.Context, events []calls.InnerEvent) string {
 	var names []string
-	for _, e := range events[:min(len(events), mostPaths)] {
+	for _, e := range events[:min(len(events), calls.MostNamed)] {
 		if w.Calls.May(ctx, messagesconnect.WorkflowsAnswerProcedure, &messages.AnswerRequest{Id: e.Workflow, Event: e.Event}) {
 			names = append(names, strings.TrimSuffix(fmt.Sprintf("%s at %s", e.Event, e.Path), " at "))
 		}
