@@ -336,7 +336,7 @@ def _kind(value: Any) -> str:
 def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any] | None = None) -> Iterator[Local]:
     """Runs what is sent within it in this process, with these functions behind the sockets, and these answers to events.
 
-    functions is a module, a function, a dict of sockets' names and functions, or a list of these, in which dicts go before the rest.
+    functions is a module, a function, a dict of sockets' names and functions, or a list of these, where what dicts name always counts.
     In a dict, a tree stands for a saved workflow.
     """
     if not isinstance(events, (Mapping, type(None))):
