@@ -29,7 +29,7 @@ sim-worlds: build bin/node.wasm
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e -v ./sim/
 
 sim-planted: build bin/node.wasm bin/plants.wasm
-	$(TEST) -count=1 -tags e2e ./plant/
+	$(TEST) -count=1 -tags e2e ./internal/fault/plant/
 	$(GO) run -tags plant ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early
 
 sim-mutations: bin/plants.wasm ## each planted mistake, until a checker finds it
@@ -82,7 +82,7 @@ long: ## all the tests, with every size, seed and drill: before a release
 	$(MAKE) test SHORT=
 
 # What runs under the race detector need not run twice.
-RACED = actors api client cluster raftstore worker
+RACED = actors internal/api client cluster raftstore internal/worker
 HAS_CC = $(shell command -v $$($(GO) env CC) 2>/dev/null)
 
 unit: ## unit tests of every package; those with goroutines run in `make race`, where there is a C compiler
@@ -139,7 +139,7 @@ bin/lint-go/golangci-lint: Makefile
 lint-new: bin/lint-go/golangci-lint
 	@if [ ! -x $< ]; then echo 'lint-new: SKIPPED, golangci-lint cannot be installed'; \
 	elif ! git cat-file -e ceac4a4^{commit} 2>/dev/null; then echo 'lint-new: SKIPPED, this clone does not have the release that new code is compared with'; \
-	else $< run --timeout 30m ./...; fi
+	else GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=10000 $< run --timeout 30m ./...; fi
 
 # The tools' versions are fixed, so that a new rule fails nobody's build.
 bin/lint/bin/mypy: Makefile
@@ -170,7 +170,7 @@ ui/node_modules: ui/package-lock.json
 
 ui-check: ## check the types of the web UI, and of what runs functions in Node.js; where there is no Node.js it is named as SKIPPED
 	@command -v npm >/dev/null || { echo 'ui-check: SKIPPED, there is no Node.js'; exit 0; }; \
-	$(MAKE) --no-print-directory ui/node_modules && cd ui && npm run --silent check && npx tsc -p ../worker/nodejs
+	$(MAKE) --no-print-directory ui/node_modules && cd ui && npm run --silent check && npx tsc -p ../internal/worker/nodejs
 
 ui-browser:
 	@if command -v chromium >/dev/null || [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then exit 0; fi; \
@@ -196,11 +196,11 @@ image: build ## the container image as an OCI layout in bin/image, without an en
 image-test: image ## the quickstart in that image, with the node as process 1 (as root)
 	deploy/image-test.sh bin/image
 
-release-data: build ## add what this build stores to testdata/releases/VERSION, which later builds must open
+release-data: build ## add what this build stores to sim/chaos/testdata/releases/VERSION, which later builds must open
 	$(TEST) -count=1 -tags e2e -run '^TestReleasedDataOpenWhole$$' ./sim/chaos -args -release $(or $(VERSION),$(error name the release: make release-data VERSION=TAG))
 
 bench: build ## calls per second and latency beside the disk's own rate
-	$(GO) run ./bench
+	$(GO) run ./cmd/bench
 
 clean: ## remove what build made
 	rm -rf bin

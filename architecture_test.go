@@ -16,67 +16,67 @@ import (
 const modulePath = "github.com/elasticcode/flow"
 
 // vocabulary is what everybody may import.
-var vocabulary = []string{"messages", "kv", "outbox", "plant"}
+var vocabulary = []string{"messages", "internal/kv", "internal/outbox", "internal/fault/plant"}
 
 // pure is what the shells may read besides: state machines, which other pure
 // packages do not know.
-var pure = []string{"flow", "model", "access"}
+var pure = []string{"internal/partition", "internal/model", "internal/access"}
 
 // shells do the work of the world. They meet in node, and nowhere else.
-var shells = []string{"cluster", "raftstore", "actors", "worker", "source", "api", "client", "sink"}
+var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/source", "internal/api", "client", "internal/sink"}
 
 // concurrency is what goroutines have in common that wait for each other. Pure packages start none.
-var concurrency = []string{"wake", "pool", "batch"}
+var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal/conc/batch"}
 
 // rules says what of the house each of its rooms may import besides its own
 // subpackages. A room that is not listed may not be built: give it a rule.
 func rules() map[string][]string {
-	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"archive", "archive/restore", "discovery", "calendar", "node", "sim", "buggify"})
+	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/archive", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/node", "sim", "internal/fault/buggify"})
 	r := map[string][]string{
 		"":         everything, // the tests in the root
 		"messages": nil,
 		// ui is files for browsers, and the types of the API for them.
 		"ui": {"messages"},
 		// sdk/python is the Python package as files: workers have it, and flowcli hands it out.
-		"sdk/python": nil,
-		"kv":         nil,
-		"wake":       nil,
-		"pool":       nil,
-		"batch":      nil,
-		"outbox":     {"messages", "kv", "plant"},
+		"sdk/python":          nil,
+		"internal/kv":         nil,
+		"internal/conc/wake":  nil,
+		"internal/conc/pool":  nil,
+		"internal/conc/batch": nil,
+		"internal/outbox":     {"messages", "internal/kv", "internal/fault/plant"},
 		// plant is mistakes that tests put into the program.
-		"plant": nil,
+		"internal/fault/plant": nil,
 		// buggify is what the simulated world makes happen often; pure packages leave nothing to chance.
-		"buggify":  nil,
-		"node":     everything,
-		"sim":      everything,
-		"bench":    everything,
-		"examples": {"messages", "client"},
-		"deploy":   {},
-		"cmd/node": {"messages", "node", "ui", "archive/restore"},
-		"cmd/sim":  {"sim", "plant"},
+		"internal/fault/buggify": nil,
+		"internal/node":          everything,
+		"sim":                    everything,
+		"cmd/bench":              everything,
+		"examples":               {"messages", "client"},
+		"deploy":                 {},
+		"cmd/node":               {"messages", "internal/node", "ui", "internal/archive/restore"},
+		"cmd/sim":                {"sim", "internal/fault/plant"},
 		// flowcli is a client like any other, so that whatever it can do, all can.
-		"cmd/flowcli": {"messages", "client", "discovery", "archive", "archive/restore", "sdk/python"},
+		"cmd/flowcli": {"messages", "client", "internal/discovery", "internal/archive", "internal/archive/restore", "sdk/python"},
 		// discovery is how nodes and clients of a machine find each other.
-		"discovery": {"messages"},
+		"internal/discovery": {"messages"},
 		// archive is what a backup is, for the node that writes it and whoever reads it; archive/restore
 		// puts state machines and stores together, as node does, to make a data directory of it.
-		"archive":         vocabulary,
-		"archive/restore": slices.Concat(vocabulary, pure, []string{"archive", "raftstore", "cluster"}),
+		"internal/archive":         vocabulary,
+		"internal/archive/restore": slices.Concat(vocabulary, pure, []string{"internal/archive", "raftstore", "cluster"}),
 		// calendar is what cron lines and zones mean: the API checks them, nodes ask when.
-		"calendar": {"messages"},
+		"internal/calendar": {"messages"},
 	}
 	for _, p := range pure {
 		r[p] = vocabulary
 	}
 	for _, s := range shells {
-		r[s] = slices.Concat(vocabulary, concurrency, pure, []string{"buggify"})
+		r[s] = slices.Concat(vocabulary, concurrency, pure, []string{"internal/fault/buggify"})
 	}
-	r["cluster"] = append(r["cluster"], "discovery")
-	r["client"] = append(r["client"], "discovery")
-	r["worker"] = append(r["worker"], "sdk/python")
-	r["source"] = append(r["source"], "sdk/python")
-	r["api"] = append(r["api"], "calendar")
+	r["cluster"] = append(r["cluster"], "internal/discovery")
+	r["client"] = append(r["client"], "internal/discovery")
+	r["internal/worker"] = append(r["internal/worker"], "sdk/python")
+	r["internal/source"] = append(r["internal/source"], "sdk/python")
+	r["internal/api"] = append(r["internal/api"], "internal/calendar")
 	return r
 }
 
@@ -172,14 +172,14 @@ func foreignImports(r map[string][]string, p pkg) (wrong []string) {
 var subjects = []string{"apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "workflows", "sinks"}
 
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
-	for _, p := range list(t, "./flow/...") {
-		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "flow"), "/")
-		if name == "" || name == "flowtest" || slices.Contains(subjects, name) {
+	for _, p := range list(t, "./internal/partition/...") {
+		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "internal/partition"), "/")
+		if name == "" || name == "partitiontest" || slices.Contains(subjects, name) {
 			continue
 		}
 		for _, imported := range p.Imports {
-			if to := (pkg{ImportPath: imported}).short(); to == "flow" || slices.Contains(subjects, strings.TrimPrefix(to, "flow/")) {
-				t.Errorf("flow/%s imports %s: only packages with commands do, so that how a thing is kept is read by itself; if it has commands now, add it to subjects", name, to)
+			if to := (pkg{ImportPath: imported}).short(); to == "internal/partition" || slices.Contains(subjects, strings.TrimPrefix(to, "internal/partition/")) {
+				t.Errorf("internal/partition/%s imports %s: only packages with commands do, so that how a thing is kept is read by itself; if it has commands now, add it to subjects", name, to)
 			}
 		}
 	}
@@ -191,21 +191,21 @@ var servicesOfTheAPI = []string{"calls", "tasks", "letters", "objects", "stream"
 
 func TestOnlyTestsServeTheAPIInMemory(t *testing.T) {
 	for _, p := range list(t, "./...") {
-		if slices.Contains(p.Imports, modulePath+"/api/apitest") {
+		if slices.Contains(p.Imports, modulePath+"/internal/api/apitest") {
 			t.Errorf("%s imports api/apitest, which is for tests", p.short())
 		}
 	}
 }
 
 func TestSharedPackagesOfTheAPIKnowNoService(t *testing.T) {
-	for _, p := range list(t, "./api/...") {
-		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "api"), "/")
+	for _, p := range list(t, "./internal/api/...") {
+		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "internal/api"), "/")
 		if slices.Contains([]string{"", "connections", "apitest"}, name) || slices.Contains(servicesOfTheAPI, name) {
 			continue // connections serves single calls, and apitest the whole API to tests
 		}
 		for _, imported := range p.Imports {
-			if to := (pkg{ImportPath: imported}).short(); to == "api" || slices.Contains(servicesOfTheAPI, strings.TrimPrefix(to, "api/")) {
-				t.Errorf("api/%s imports %s: what services share is read without them; if it serves methods now, add it to servicesOfTheAPI", name, to)
+			if to := (pkg{ImportPath: imported}).short(); to == "internal/api" || slices.Contains(servicesOfTheAPI, strings.TrimPrefix(to, "internal/api/")) {
+				t.Errorf("internal/api/%s imports %s: what services share is read without them; if it serves methods now, add it to servicesOfTheAPI", name, to)
 			}
 		}
 	}
@@ -214,7 +214,7 @@ func TestSharedPackagesOfTheAPIKnowNoService(t *testing.T) {
 // simulated are packages that the simulated world runs as they are. It is built
 // for GOOS=wasip1, for which the stores do not compile: those stand behind
 // interfaces, in leaves that only node imports.
-var simulated = []string{"raftstore", "cluster", "actors", "flow", "model", "api"}
+var simulated = []string{"raftstore", "cluster", "actors", "internal/partition", "internal/model", "internal/api"}
 
 var notSimulated = []string{"go.etcd.io/bbolt", "github.com/boltdb/bolt", "github.com/hashicorp/raft-boltdb", "github.com/hashicorp/raft-wal", "github.com/cockroachdb/pebble"}
 
@@ -255,8 +255,8 @@ func TestBreachesOfTheHouseAreFound(t *testing.T) {
 		allowed  bool
 	}{
 		{"cluster", "raftstore", false}, {"cluster", "cluster/gossip", true}, {"raftstore/boltlog", "raftstore", true},
-		{"api", "model", true}, {"api", "model/placement", true}, {"model", "flow", false}, {"flow/mailbox", "outbox", true}, {"flow", "actors", false},
-		{"node", "raftstore/boltlog", true}, {"actors", "node", false}, {"messages", "kv", false}, {"cmd/flowcli", "api", false}, {"cmd/other", "messages", false},
+		{"internal/api", "internal/model", true}, {"internal/api", "internal/model/placement", true}, {"internal/model", "internal/partition", false}, {"internal/partition/state/mailbox", "internal/outbox", true}, {"internal/partition", "actors", false},
+		{"internal/node", "raftstore/boltlog", true}, {"actors", "internal/node", false}, {"messages", "internal/kv", false}, {"cmd/flowcli", "internal/api", false}, {"cmd/other", "messages", false},
 	} {
 		p := pkg{ImportPath: modulePath + "/" + test.from, XTestImports: []string{modulePath + "/" + test.to}}
 		if wrong := foreignImports(rules(), p); (len(wrong) == 0) != test.allowed {

@@ -34,18 +34,19 @@ var allowed = []string{
 // import is called, and costs little more than the build of the packages.
 func TestPurePackagesArePure(t *testing.T) {
 	args := []string{"-export", "-deps"}
-	for _, pattern := range there(append([]string{"outbox"}, pure...)) {
+	roots := append([]string{"internal/outbox"}, pure...)
+	for _, pattern := range there(roots) {
 		args = append(args, pattern+"/...")
 	}
 	exports := map[string]string{}
 	var checked []pkg
 	for _, p := range list(t, args...) {
 		exports[p.ImportPath] = p.Export
-		top, _, _ := strings.Cut(p.short(), "/")
-		if p.short() == "flow/flowtest" { // only tests import it
+		top, _ := room(rules(), p.short())
+		if p.short() == "internal/partition/partitiontest" { // only tests import it
 			continue
 		}
-		if !p.Standard && strings.HasPrefix(p.ImportPath, modulePath+"/") && (top == "outbox" || slices.Contains(pure, top)) {
+		if !p.Standard && strings.HasPrefix(p.ImportPath, modulePath+"/") && slices.Contains(roots, top) {
 			checked = append(checked, p)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/elasticcode/flow/internal/conc/pool"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
-	"github.com/elasticcode/flow/pool"
 )
 
 // AgentName is the name of a node's agent among its actors.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 const (

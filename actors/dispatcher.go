@@ -3,7 +3,7 @@ package actors
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/elasticcode/flow/pool"
+	"github.com/elasticcode/flow/internal/conc/pool"
 )
 
 // throughput is how many messages an actor handles before others get a turn.

@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 // timerSlack is how much later than due a partition's timers may fire. Their

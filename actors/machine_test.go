@@ -9,11 +9,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/flow/retention"
-	"github.com/elasticcode/flow/flow/schedules"
-	"github.com/elasticcode/flow/flow/slots"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -21,7 +21,7 @@ import (
 // millisecond.
 type realPartition struct {
 	mu       sync.Mutex
-	machine  flow.Machine
+	machine  partition.Machine
 	state    *kv.Map
 	index    uint64
 	now      int64
@@ -31,7 +31,7 @@ type realPartition struct {
 }
 
 func newRealPartition(commands ...proto.Message) *realPartition {
-	r := &realPartition{machine: flow.Machine{Group: 1, Supports: messages.FeatureLevel}, state: kv.NewMap(), ends: map[messages.CallID]int{}}
+	r := &realPartition{machine: partition.Machine{Group: 1, Supports: messages.FeatureLevel}, state: kv.NewMap(), ends: map[messages.CallID]int{}}
 	for _, m := range commands {
 		r.apply(m)
 	}
@@ -108,15 +108,15 @@ func (r *realPartition) view() kv.View {
 	return r.state.Clone()
 }
 
-func (r *realPartition) Sessions() []string                { return flow.Sessions(r.view()) }
+func (r *realPartition) Sessions() []string                { return partition.Sessions(r.view()) }
 func (r *realPartition) Leases(s string) []*messages.Start { return slots.Leases(r.view(), s) }
 func (r *realPartition) Aborts(s string) []*messages.Abort { return slots.Aborts(r.view(), s) }
-func (r *realPartition) NextTimer() (int64, bool)          { return flow.NextTimer(r.view()) }
+func (r *realPartition) NextTimer() (int64, bool)          { return partition.NextTimer(r.view()) }
 func (r *realPartition) Schedules() []*messages.ScheduleState {
 	return schedules.List(r.view())
 }
 func (r *realPartition) Lookup(id messages.CallID) (*messages.Call, bool) {
-	return flow.GetCall(r.view(), id, false, time.Now().UnixMicro())
+	return partition.GetCall(r.view(), id, false, time.Now().UnixMicro())
 }
 
 func (r *realPartition) Missing(op string, id messages.CallID) error {
@@ -124,7 +124,7 @@ func (r *realPartition) Missing(op string, id messages.CallID) error {
 }
 
 func (r *realPartition) Ended(first messages.CallID, count int, known messages.Known) ([]*messages.Call, bool) {
-	return flow.Results(r.view(), first, count, known)
+	return partition.Results(r.view(), first, count, known)
 }
 
 // socketFor gives a socket whose function is its id.

@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/pool"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/pool"
 )
 
 // maxOutcomeBytes bounds the results and logs that one command carries; one

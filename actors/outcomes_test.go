@@ -10,8 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/pool"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/pool"
 )
 
 // proposals keeps what is proposed, and answers each after a second.

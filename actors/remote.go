@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/flow/schedules"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -73,7 +73,7 @@ func everySecond(missed string) *messages.ConfigureSocket {
 
 // ticks gives the calls that a schedule has made, oldest first.
 func (r *realPartition) ticks() (calls []*messages.Call) {
-	return flow.ListCalls(r.view(), &messages.ListCallsRequest{Socket: "s", Ascend: true, Rows: messages.MaxPageRows}, nil, 0, 0).Calls
+	return partition.ListCalls(r.view(), &messages.ListCallsRequest{Socket: "s", Ascend: true, Rows: messages.MaxPageRows}, nil, 0, 0).Calls
 }
 
 func scheduledPartition() *realPartition {

@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/elasticcode/flow/internal/conc/pool"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/pool"
 )
 
 // seat is what of a slot outlives its actor's panics. Only the actor's

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
 	"github.com/elasticcode/flow/messages"
 )
 

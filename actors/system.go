@@ -9,8 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/pool"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/pool"
 )
 
 // Link carries messages to other nodes. It may lose them; those that arrive

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/elasticcode/flow/batch"
+	"github.com/elasticcode/flow/internal/conc/batch"
 	"github.com/elasticcode/flow/messages"
 )
 

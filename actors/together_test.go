@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/batch"
+	"github.com/elasticcode/flow/internal/conc/batch"
 	"github.com/elasticcode/flow/messages"
 )
 

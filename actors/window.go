@@ -3,7 +3,7 @@ package actors
 import (
 	"time"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 	"github.com/elasticcode/flow/messages"
 )
 

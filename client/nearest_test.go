@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 	"github.com/elasticcode/flow/messages"
 )
 

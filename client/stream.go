@@ -11,8 +11,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/wake"
 )
 
 // MaxUnanswered is how many requests of a stream may be without an answer that

@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/outbox"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/outbox"
-	"github.com/elasticcode/flow/wake"
 )
 
 // groups are a sender's and two receivers' states. Proposals fail now and then,

@@ -6,8 +6,8 @@ import (
 	"runtime/debug"
 	"sync"
 
-	"github.com/elasticcode/flow/batch"
 	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/internal/conc/batch"
 	"github.com/elasticcode/flow/messages"
 )
 

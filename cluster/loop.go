@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/elasticcode/flow/wake"
+	"github.com/elasticcode/flow/internal/conc/wake"
 )
 
 // loop is the rhythm of what keeps something as it should be: look when

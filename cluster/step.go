@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 // action is one change to a group's servers.

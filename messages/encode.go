@@ -58,7 +58,7 @@ func roomFor(m proto.Message) int {
 }
 
 // AppendCall appends a call as protobuf encodes it. A call of a block is encoded without
-// what it came with, which its block says (flow/call). Texts that are not UTF-8 are appended, too.
+// what it came with, which its block says (partition/state/call). Texts that are not UTF-8 are appended, too.
 func AppendCall(b []byte, c *Call, ofBlock bool) []byte {
 	if ofBlock {
 		return appendCallOfBlock(b, c)

@@ -26,7 +26,7 @@ const (
 
 // Reference names a value by a hash of its text, which whoever reads that trusts: it is
 // computed once, where the value comes into the system. Only a long list that a workflow joins
-// is named by where and when it was made (flow/workflow/join.go).
+// is named by where and when it was made (partition/state/workflow/join.go).
 type Reference struct {
 	Hash [hashBytes]byte
 	Size uint64 // bytes of the text

@@ -9,9 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 // batcher packs the commands that callers propose at the same time into one log

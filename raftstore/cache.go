@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
 )
 
 // logCache holds the latest log entries of all groups of a node in memory,

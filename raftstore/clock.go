@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 // boundCommit keeps a request from saying more than it shows: that entries are

@@ -9,10 +9,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/fault/buggify"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
-	"github.com/elasticcode/flow/wake"
 )
 
 // applier is the group's state as raft drives it. Raft calls it from one

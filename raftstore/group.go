@@ -11,9 +11,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/wake"
 )
 
 // GroupConfig is what opening a replica needs.

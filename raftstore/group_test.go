@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )

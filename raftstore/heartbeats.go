@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/wake"
+	"github.com/elasticcode/flow/internal/conc/wake"
 )
 
 // heartbeats spaces those of a group. Raft makes one for each follower every tenth

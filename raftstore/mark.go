@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/elasticcode/flow/wake"
+	"github.com/elasticcode/flow/internal/conc/wake"
 )
 
 // highWater remembers, apart from the log, how far the log is known to reach. A

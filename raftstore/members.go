@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 // Member is one replica of a group, as the group's latest configuration has it.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore/wire"
-	"github.com/elasticcode/flow/wake"
 )
 
 // pulse sends the heartbeats of all groups that this node leads, and hears those

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/wake"
 )
 
 // state is a group's state: pages of what its latest entries have changed, over

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
 )
 
 // history is what a state must be after each of its entries.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
 )
 
 // A snapshot stream is a group's state as a peer receives it:

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"runtime"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 // votes is the stable store as raft sees it. Raft writes a vote in two steps,

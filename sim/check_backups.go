@@ -6,9 +6,9 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/elasticcode/flow/archive/restore"
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -31,7 +31,7 @@ func checkBackups(all []backup, h History) (broken []Violation) {
 		}
 		_, err := restore.Look(bytes.NewReader(b.file), "", slog.New(slog.DiscardHandler), func(group messages.GroupID, view kv.View) error {
 			for _, id := range accepted[group] {
-				if _, there := flow.GetCall(view, id, false, 0); !there {
+				if _, there := partition.GetCall(view, id, false, 0); !there {
 					wrong("call %s is not in it", id)
 				}
 			}

@@ -10,12 +10,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/flow/gate"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
-	"github.com/elasticcode/flow/outbox"
 	"github.com/elasticcode/flow/sim/audit"
 )
 
@@ -193,9 +193,9 @@ func byRun(m *messages.ConfigureSocket) (is []bool) {
 func recordsOf(view kv.View) (all []*messages.Call) {
 	q := &messages.ListCallsRequest{Ascend: true, Rows: messages.MaxPageRows}
 	for cursor := []byte(nil); ; {
-		page := flow.ListCalls(view, q, cursor, 0, 0)
+		page := partition.ListCalls(view, q, cursor, 0, 0)
 		for _, c := range page.Calls {
-			if call, ok := flow.GetCall(view, messages.CallIDFrom(c.Id), true, 0); ok {
+			if call, ok := partition.GetCall(view, messages.CallIDFrom(c.Id), true, 0); ok {
 				all = append(all, call)
 			}
 		}

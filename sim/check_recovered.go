@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/archive/restore"
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/sim/twin"
@@ -31,7 +31,7 @@ func checkRecovered(all []survivors, logs Logs, h History) (broken []Violation) 
 		missing := map[messages.GroupID][]accepted{}
 		r, err := s.recover(func(group messages.GroupID, view kv.View) error {
 			for _, a := range acceptedBefore(h, s.at)[group] {
-				if _, there := flow.GetCall(view, a.id, false, 0); !there {
+				if _, there := partition.GetCall(view, a.id, false, 0); !there {
 					missing[group] = append(missing[group], a)
 				}
 			}

@@ -7,7 +7,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/elasticcode/flow/api/compose"
+	"github.com/elasticcode/flow/internal/api/compose"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/twin"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/buggify"
+	"github.com/elasticcode/flow/internal/fault/buggify"
 )
 
 // Points gives the names of all points of package buggify.

@@ -8,10 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/partition"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/model"
 	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/sim/twin"
 )
@@ -42,7 +42,7 @@ func machineOf(group messages.GroupID) raftstore.Machine {
 	if group == messages.Meta {
 		return raftstore.OneByOne(model.Machine{Supports: messages.FeatureLevel}.Apply)
 	}
-	return &flow.Machine{Group: group, Supports: messages.FeatureLevel}
+	return &partition.Machine{Group: group, Supports: messages.FeatureLevel}
 }
 
 // hashes are those that replicas told of a group, by what they are of and index.
@@ -98,7 +98,7 @@ const checkedEvery = 100
 
 // sound checks the invariants of the state after an entry.
 func (r *replayed) sound(index uint64, at int64) *Violation {
-	check := flow.Check
+	check := partition.Check
 	if r.group == messages.Meta {
 		check = model.Check
 	} else if index%checkedEvery != 0 {
@@ -154,7 +154,7 @@ func checkLogs(logs Logs, h History) (broken []Violation, leapt int64) {
 		broken = append(broken, checkLeases(r.done)...)
 		broken = append(broken, checkPace(r.done)...)
 		broken = append(broken, checkReleased(r.done, h)...)
-		if err := flow.Check(r.state); err != nil {
+		if err := partition.Check(r.state); err != nil {
 			broken = append(broken, Violation{promiseInvariants, lastAt(r.done), fmt.Sprintf("partition %d: %s", group, strings.ReplaceAll(err.Error(), "\n", "; "))})
 		}
 	}

@@ -12,11 +12,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/partition"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
-	"github.com/elasticcode/flow/outbox"
 	"github.com/elasticcode/flow/sim/audit"
 	"github.com/elasticcode/flow/sim/twin"
 )
@@ -128,7 +128,7 @@ func (w *workflowWalk) do(p *walkedPartition, m proto.Message) {
 	p.index++
 	w.now++
 	over := kv.NewOverlay(p.state)
-	r, err := (&flow.Machine{Group: p.group, Supports: messages.FeatureLevel}).Apply(over, p.index, w.now, c)
+	r, err := (&partition.Machine{Group: p.group, Supports: messages.FeatureLevel}).Apply(over, p.index, w.now, c)
 	if err != nil {
 		w.t.Fatalf("%T: %v", m, err)
 	}
@@ -208,7 +208,7 @@ func (w *workflowWalk) again(s *messages.Start, hash uint32) []byte {
 // roundOf is the round of a loop that a call is the last step of.
 func (w *workflowWalk) roundOf(s *messages.Start) (messages.CallID, bool) {
 	id := messages.CallIDFrom(s.Call)
-	c, _ := flow.GetEnded(w.home(id).state, id)
+	c, _ := partition.GetEnded(w.home(id).state, id)
 	return messages.CallIDFrom(c.Flowparent), c.Step.GetLoop() != nil
 }
 
@@ -229,7 +229,7 @@ func (w *workflowWalk) steer() {
 	if !loops {
 		id = w.sent[w.rng.IntN(len(w.sent))]
 	}
-	c, _ := flow.GetCall(w.home(id).state, id, false, w.now)
+	c, _ := partition.GetCall(w.home(id).state, id, false, w.now)
 	if slices.ContainsFunc(c.Events, func(e *messages.Event) bool { return e.Name == "paused" }) {
 		w.release()
 		return
@@ -241,7 +241,7 @@ func (w *workflowWalk) steer() {
 // release answers an event, or else resumes a workflow. It says whether one was waiting for that.
 func (w *workflowWalk) release() bool {
 	for _, id := range w.sent {
-		if c, _ := flow.GetCall(w.home(id).state, id, false, w.now); len(c.Awaits) > 0 {
+		if c, _ := partition.GetCall(w.home(id).state, id, false, w.now); len(c.Awaits) > 0 {
 			w.do(w.home(id), &messages.Answer{Workflow: id.Bytes(), Event: c.Awaits[0].Event})
 			return true
 		}
@@ -260,7 +260,7 @@ func (w *workflowWalk) rerun() (again []audit.Workflow) {
 		m := proto.CloneOf(w.trees[old])
 		given := m.Call.Arguments.Positional
 		// An answer that is taken over stands in no record of the new workflow.
-		if c, _ := flow.GetEnded(w.home(old).state, old); c.State != messages.CallState_FAILED || bytes.Contains(given[0], []byte(`"event"`)) {
+		if c, _ := partition.GetEnded(w.home(old).state, old); c.State != messages.CallState_FAILED || bytes.Contains(given[0], []byte(`"event"`)) {
 			continue
 		}
 		id := rerunOf(old)
@@ -391,7 +391,7 @@ const mostWait = 60_000_000
 // tick lets time go on to the next timer.
 func (w *workflowWalk) tick() (rang bool) {
 	for _, p := range w.sides {
-		if next, ok := flow.NextTimer(p.state); ok && next < w.now+mostWait {
+		if next, ok := partition.NextTimer(p.state); ok && next < w.now+mostWait {
 			w.now = max(w.now, next)
 			w.do(p, &messages.Tick{})
 			rang = true
@@ -405,7 +405,7 @@ func (w *workflowWalk) judge(ends map[messages.CallState]int) (broken []Violatio
 	var all []*replayed
 	for _, p := range w.sides {
 		all = append(all, p.replayed)
-		if err := flow.Check(p.state); err != nil {
+		if err := partition.Check(p.state); err != nil {
 			broken = append(broken, Violation{Promise: promiseInvariants, Detail: err.Error()})
 		}
 		broken = append(broken, checkLeases(p.done)...)

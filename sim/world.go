@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/elasticcode/flow/buggify"
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/buggify"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/sim/twin"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/elasticcode/flow/wake"
+	"github.com/elasticcode/flow/internal/conc/wake"
 )
 
 // How often nodes are looked for that should be members and are not: at once,

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/wake"
 )
 
 // maxDead bounds how many dead members are remembered.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/plant"
 )
 
 // Start is one boot of a node, as it tells of it.

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/wake"
 )
 
 const (

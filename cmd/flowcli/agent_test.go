@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 )
 
 func TestAgentStartStartsANodeUnlessOneRuns(t *testing.T) {

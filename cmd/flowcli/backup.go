@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/archive"
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/messages"
 )
 

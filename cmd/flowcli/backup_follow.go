@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/elasticcode/flow/archive"
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/messages"
 )
 

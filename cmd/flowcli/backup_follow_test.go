@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/elasticcode/flow/archive"
+	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/messages"
 )
 

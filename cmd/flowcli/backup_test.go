@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/archive"
+	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/archive/restore"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 )
 
 var update = flag.Bool("update", false, "write golden files and the manual anew")

@@ -3,7 +3,7 @@ package main
 import (
 	"strings"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 )
 
 // here gives the API addresses of this user's nodes on this machine, of one network:

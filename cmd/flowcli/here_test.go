@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 )
 
 // TestOneNetworkOfThisMachineIsAsked: what one does not answer must not go to another.

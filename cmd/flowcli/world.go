@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/elasticcode/flow/discovery"
+	"github.com/elasticcode/flow/internal/discovery"
 	"golang.org/x/term"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/internal/node"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/amount"
 	"github.com/elasticcode/flow/messages/nearest"
-	"github.com/elasticcode/flow/node"
 	"github.com/elasticcode/flow/ui"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/node"
+	"github.com/elasticcode/flow/internal/node"
 )
 
 // noEnvironment is one without FLOW_ variables.

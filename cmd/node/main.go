@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/internal/node"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/node"
 )
 
 // commands are what a node's program does besides being a node.

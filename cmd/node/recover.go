@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/archive/restore"
+	"github.com/elasticcode/flow/internal/archive/restore"
 )
 
 const recoverHelp = `flow-node recover makes a network of what is left of one that has lost most of its nodes for good.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/archive/restore"
+	"github.com/elasticcode/flow/internal/archive/restore"
 )
 
 const restoreHelp = `flow-node restore makes the data directory of a node from a backup ("flowcli backup").

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/node"
+	"github.com/elasticcode/flow/internal/node"
 )
 
 const tokenHelp = `flow-node token prints an admin's token for a closed network. It is for the first

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
 )
 
 // kinds decides between which keys a table ends, so that little is rewritten

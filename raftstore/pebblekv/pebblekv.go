@@ -15,7 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/raftstore"
 )
 

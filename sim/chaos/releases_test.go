@@ -21,7 +21,7 @@ import (
 
 // releases has a folder for each release: the data directories of a node that was stopped and of one that was
 // killed, and what must be found in them. Its file LATEST names the last release, by tag or commit.
-const releases = "../../testdata/releases"
+const releases = "testdata/releases"
 
 var release = flag.String("release", "", "keep the data of TestReleasedDataOpenWhole in testdata/releases, under this name")
 

@@ -19,8 +19,8 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/jackc/pgx/v5"
 
+	"github.com/elasticcode/flow/internal/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/sink/sinktest"
 )
 
 // sinkHas is what is in a sink, in the order in which it came if the sink keeps any: ids, and by id a call's socket

@@ -12,9 +12,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/flow"
-	"github.com/elasticcode/flow/flow/gate"
-	"github.com/elasticcode/flow/kv"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/raftstore/pebblekv"
@@ -93,7 +93,7 @@ func atRest(t *testing.T, w *Network) (all audit.Records) {
 		snapshot := store.Snapshot()
 		for g := messages.GroupID(1); g <= 2; g++ {
 			view := raftstore.StateOf(snapshot, g)
-			if err := flow.Check(view); err != nil {
+			if err := partition.Check(view); err != nil {
 				t.Errorf("partition %d on node %s: %v", g, n.Name, err)
 			}
 			r := audit.Records{Calls: callsOf(t, view), Arrivals: gate.All(view)}
@@ -115,9 +115,9 @@ func atRest(t *testing.T, w *Network) (all audit.Records) {
 func callsOf(t *testing.T, view kv.View) (all []*messages.Call) {
 	q := &messages.ListCallsRequest{Ascend: true, Rows: messages.MaxPageRows}
 	for cursor := []byte(nil); ; {
-		page := flow.ListCalls(view, q, cursor, 0, 0)
+		page := partition.ListCalls(view, q, cursor, 0, 0)
 		for _, c := range page.Calls {
-			call, ok := flow.GetCall(view, messages.CallIDFrom(c.Id), true, 0)
+			call, ok := partition.GetCall(view, messages.CallIDFrom(c.Id), true, 0)
 			if !ok {
 				t.Errorf("call %s is listed and cannot be had", messages.CallIDFrom(c.Id))
 				continue

@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/elasticcode/flow/node"
+	"github.com/elasticcode/flow/internal/node"
 	"github.com/elasticcode/flow/sim/twin"
 )
 

@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 // program is the first line of a report's file: what is found with one program

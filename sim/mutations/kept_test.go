@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 // TestReportIsKept: what one run has found the next does not look for, unless

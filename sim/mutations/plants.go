@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/sim"
 )
 
@@ -133,31 +133,31 @@ func mutations() []mutation {
 		{bug: plant.OneTaker, flow: "queues.yaml"},
 		{bug: plant.MapOrder, flow: "queues.yaml"},
 
-		{bug: plant.RepeatedMessage, pkg: "outbox", test: "TestEachMessageCountsOnceAndInOrder", seeds: 300},
+		{bug: plant.RepeatedMessage, pkg: "internal/outbox", test: "TestEachMessageCountsOnceAndInOrder", seeds: 300},
 		{bug: plant.SharedAnswer, pkg: "raftstore", test: "TestManyCallersShareEntriesAndGetTheirOwnResults", story: true},
 		{bug: plant.LogCutTooFar, pkg: "raftstore", test: "TestEntryThatTheStateStandsAtIsKept", story: true},
 		{bug: plant.ForgetVote, pkg: "raftstore", test: "TestVoteIsOneWrite", story: true},
 		{bug: plant.HeardNotKept, pkg: "cluster/identity", test: "TestANodeWhoseLogsWentBackIsSeen", story: true},
 		{bug: plant.StandsUnasked, pkg: "raftstore", test: "TestOneCutLinkDeposesNobody", story: true},
-		{bug: plant.StatesAsRead, pkg: "archive", test: "TestGroupsCopiedAtDifferentMomentsFit", story: true},
-		{bug: plant.ShorterCopy, pkg: "archive/restore", test: "TestTheCopyThatGoesFurthestCounts", story: true},
+		{bug: plant.StatesAsRead, pkg: "internal/archive", test: "TestGroupsCopiedAtDifferentMomentsFit", story: true},
+		{bug: plant.ShorterCopy, pkg: "internal/archive/restore", test: "TestTheCopyThatGoesFurthestCounts", story: true},
 		{bug: plant.PromotedEarly, pkg: "cluster", test: "TestNoVoteBeforeTheNodeItselfIsCurrent", story: true},
-		{bug: plant.OldReport, pkg: "model", test: "TestNewBootStartsItsSlotsAgain", story: true},
+		{bug: plant.OldReport, pkg: "internal/model", test: "TestNewBootStartsItsSlotsAgain", story: true},
 		{bug: plant.CPUTwice, corpus: "long/crowded.json"},
 		{bug: plant.CreditShut, corpus: "long/crowded.json"},
 		{bug: plant.HolderMissed, corpus: "long/crowded.json"},
 		{bug: plant.LimitNotKept, corpus: "long/crowded-faults.json"},
 		{bug: plant.KeptLent, corpus: "long/crowded.json"},
 		{bug: plant.WeightIgnored, corpus: "long/crowded.json"},
-		{bug: plant.OldSession, pkg: "flow", test: flowWalk},
-		{bug: plant.LateResult, pkg: "flow", test: flowWalk},
-		{bug: plant.SlotLeaked, pkg: "flow", test: flowWalk},
-		{bug: plant.ExpiredStarts, pkg: "flow", test: flowWalk},
-		{bug: plant.RateForgotten, pkg: "flow", test: flowWalk},
-		{bug: plant.TickTwice, pkg: "flow", test: aloneWalk},
-		{bug: plant.DefaultJoined, pkg: "flow", test: flowWalk},
-		{bug: plant.DeadLetterLost, pkg: "flow", test: flowWalk},
-		{bug: plant.LetterStays, pkg: "flow", test: flowWalk},
+		{bug: plant.OldSession, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.LateResult, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.SlotLeaked, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.ExpiredStarts, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.RateForgotten, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.TickTwice, pkg: "internal/partition", test: aloneWalk},
+		{bug: plant.DefaultJoined, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.DeadLetterLost, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.LetterStays, pkg: "internal/partition", test: flowWalk},
 		{bug: plant.StepEndLost, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.MemberTwice, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.CancelledStep, pkg: "sim", test: workflowWalk, story: true},
@@ -167,9 +167,9 @@ func mutations() []mutation {
 		{bug: plant.StopMisses, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.PauseForgotten, pkg: "sim", test: workflowWalk, story: true},
 		{bug: plant.RoundForgets, pkg: "sim", test: workflowWalk, story: true},
-		{bug: plant.SecondFailure, pkg: "flow/workflows", test: "TestTheFirstOfTwoFailuresIsTold", story: true},
-		{bug: plant.BatchCut, pkg: "flow/calls", test: "TestBatchIsTakenWholeOrNotAtAll", story: true},
-		{bug: plant.AbortedDropped, pkg: "flow", test: flowWalk},
-		{bug: plant.NamedDropped, pkg: "flow", test: flowWalk},
+		{bug: plant.SecondFailure, pkg: "internal/partition/workflows", test: "TestTheFirstOfTwoFailuresIsTold", story: true},
+		{bug: plant.BatchCut, pkg: "internal/partition/calls", test: "TestBatchIsTakenWholeOrNotAtAll", story: true},
+		{bug: plant.AbortedDropped, pkg: "internal/partition", test: flowWalk},
+		{bug: plant.NamedDropped, pkg: "internal/partition", test: flowWalk},
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
 // report is what was found, by mistake.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/worker"
 )
 
 // spoken is what the node's side of the protocol made of a worker's frames: the

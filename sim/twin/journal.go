@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/buggify"
-	"github.com/elasticcode/flow/plant"
+	"github.com/elasticcode/flow/internal/fault/buggify"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/raftstore"
 )
 

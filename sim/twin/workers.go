@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/worker"
 )
 
 // Source knows the flow's functions in every module, whatever the repository.

@@ -13,7 +13,7 @@ import (
 var encoded = []string{"Enqueue", "Complete", "CompleteBatch", "PutChunk", "CallRequest", "CallResponse", "AwaitSomeResponse",
 	"CallInfo", "StreamResponse", "ResultsResponse"}
 
-// ofBlock are the fields of Call that a block of calls keeps once for all of them (flow/call).
+// ofBlock are the fields of Call that a block of calls keeps once for all of them (partition/state/call).
 // It keeps their first event, too.
 var ofBlock = []string{"Id", "Socket", "Name", "Owner", "Received", "Tracking", "Seq", "Priority", "Content", "Trace"}
 

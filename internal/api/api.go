@@ -1,0 +1,198 @@
+// Package api serves the public API of messages/api.proto: it names the owner
+// of a request, checks what it asks for against the model, hands it to the
+// cluster, and tells the outcome, errors included, in words that survive the
+// wire. One port serves gRPC, Connect, and JSON over plain HTTP POST.
+package api
+
+import (
+	"context"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/elasticcode/flow/internal/api/admission"
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/compose"
+	"github.com/elasticcode/flow/internal/api/connections"
+	"github.com/elasticcode/flow/internal/api/endpoints"
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/letters"
+	"github.com/elasticcode/flow/internal/api/listen"
+	"github.com/elasticcode/flow/internal/api/objects"
+	"github.com/elasticcode/flow/internal/api/operations"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/stream"
+	"github.com/elasticcode/flow/internal/api/tables"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/api/tasks"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// MaxMessage bounds the bytes of one request, or of one frame of a stream: in JSON a text may be twice as long.
+const MaxMessage = 2*messages.MaxValue + 1<<20
+
+// Bytes from which on answers are compressed. Below, it costs more than it saves; the model is read by people,
+// whose pages ask each second for what hundreds of sockets do, and say much the same of each.
+const (
+	compressFrom      = 64 << 10
+	compressModelFrom = 4 << 10
+)
+
+// Config is what the API knows of its node. The zero Config works.
+type Config struct {
+	Node    messages.NodeID
+	Name    func() string // the node's; nil: it has none
+	Version string
+	Logger  *slog.Logger // nil: none
+
+	// Connections is how many may be open at one time; 0: maxConnections, which is the most.
+	Connections int
+
+	// Ready says whether the node serves, with a report for /readyz. nil: always.
+	Ready func() (ready bool, report any)
+
+	// Hosts are names that lead here, besides the machine's and the node's own: browsers may use them.
+	Hosts []string
+
+	// Pages are sites whose web pages may call functions over HTTP: https://shop.example. None: no other than the node's.
+	Pages []string
+
+	// UI are the files of the web UI, served at /ui/. nil: there is none.
+	UI fs.FS
+
+	// Backup writes backups of the network. nil: there are none.
+	Backup operations.Backup
+
+	// SQL runs the statements of flow.v1.Tables. nil: nothing does.
+	SQL tables.Engine
+
+	// Traced says that the node tells a collector of traces.
+	Traced bool
+
+	// Access says who may do what, as far as the node knows it by itself.
+	Access Access
+
+	// Metrics are served at /metrics, with the API's own among them. nil: none are.
+	Metrics *prometheus.Registry
+}
+
+// What the API stands on: node fills these interfaces.
+type (
+	Cluster = backend.Cluster
+	Model   = backend.Model
+	Source  = backend.Source
+	Network = backend.Network
+)
+
+// API is the whole API. Serve serves it.
+type API struct {
+	http.Handler
+	fastPath    *connections.FastPath
+	guard       *guard.Guard
+	tasks       *tasks.Service
+	connections int // Config.Connections
+}
+
+// New makes the API of a node.
+func New(config Config, cluster Cluster, replica Model, source Source, network Network) *API {
+	if config.Logger == nil {
+		config.Logger = slog.New(slog.DiscardHandler)
+	}
+	if config.Name == nil {
+		config.Name = func() string { return "" }
+	}
+	running, waiting := new(admission.InFlight), new(admission.InFlight) // to run something, for results
+	reader := backend.NewReader(cluster, replica)
+	sockets := target.NewCache(reader)
+	var (
+		dead *letters.Service
+		runs *calls.Service
+	)
+	asks := config.guard(cluster, reader)
+	asks.Call = func(ctx context.Context, id string) (*messages.Call, error) { return dead.Whose(ctx, id) }
+	asks.InRun = func(ctx context.Context, run string, sight *messages.Sight) (bool, error) {
+		return runs.InRun(ctx, run, sight)
+	}
+	asks.Tree = func(ctx context.Context, id string) (string, error) { return dead.Tree(ctx, id) }
+	guard := guard.New(asks)
+	calls := calls.New(cluster, network, reader, sockets, guard, waiting, config.Logger)
+	calls.Traced, runs = config.Traced, calls
+	dead = letters.New(calls, cluster, reader, sockets, guard)
+	tasks := tasks.New(calls, cluster, reader, sockets, running)
+	handler := &tasksHandler{
+		tasks, calls,
+		dead,
+		stream.New(tasks, calls, cluster, sockets, running, guard, config.Logger),
+		listen.New(cluster, reader),
+	}
+
+	paths := newPaths()
+	errors := rpc.NewErrorMapper(config.Logger)
+	options := []connect.HandlerOption{
+		connect.WithInterceptors(errors, guard),
+		connect.WithRequestGate(admission.RefuseOverload(running)),
+		connect.WithReadMaxBytes(MaxMessage),
+		connect.WithCodec(messages.Codec{}),
+		connect.WithCodec(jsonCodec{jsonName}),
+		connect.WithCodec(jsonCodec{jsonUTF8}),
+		connect.WithCompressMinBytes(compressFrom),
+		connect.WithRecover(rpc.Recovered(config.Logger)),
+	}
+	paths.service(messagesconnect.NewTasksHandler(handler, options...))
+	model := objects.New(cluster, reader, source, network, guard, tasks)
+	paths.service(messagesconnect.NewObjectsHandler(model, slices.Concat(options, []connect.HandlerOption{connect.WithCompressMinBytes(compressModelFrom)})...))
+	paths.service(messagesconnect.NewComposeHandler(compose.New(objects.Composing{Service: model}), options...))
+	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Guard: guard}), options...))
+	paths.service(messagesconnect.NewOperationsHandler(operations.New(cluster, replica, config.Backup), options...))
+	paths.service(messagesconnect.NewAccessHandler(guard.Service(), options...))
+	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), options...))
+	paths.endpoints = endpoints.New(reader, guard, paths.mux).Serve
+	addHealth(paths, config)
+	addUI(paths, config.UI)
+	memory := admission.NewBudget()
+	if config.Metrics != nil {
+		addMetrics(paths, config.Metrics, running, waiting, memory)
+		config.Metrics.MustRegister(deniedCounter(guard))
+	}
+	known := guard.Identify(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux))))
+	return &API{
+		Handler:     onLargeStack(drained(letPages(config.Pages, config.hosts(), paths, guardBrowsers(config.hosts(), known), known))),
+		fastPath:    connections.NewFastPath(tasks, running, guard, memory, errors, config.Logger),
+		guard:       guard,
+		tasks:       tasks,
+		connections: config.Connections,
+	}
+}
+
+// tasksHandler serves flow.v1.Tasks: each of these packages has some of its methods.
+type tasksHandler struct {
+	*taskMethods
+	*callMethods
+	*letterMethods
+	*streamMethods
+	*listenMethods
+}
+
+// An embedded type needs a name of its own.
+type (
+	taskMethods   = tasks.Service
+	callMethods   = calls.Service
+	letterMethods = letters.Service
+	streamMethods = stream.Service
+	listenMethods = listen.Service
+)
+
+// Tree makes the command that starts the workflow that the function of a call has answered with,
+// as Tasks/Submit does of one that a client sends.
+func (a *API) Tree(ctx context.Context, call messages.CallID, document, input []byte) (*messages.StartWorkflow, error) {
+	if err := a.guard.AllowAnswer(ctx, call.String(), &messages.RunRequest{Workflow: string(document)}); err != nil {
+		return nil, err
+	}
+	return a.tasks.Answer(ctx, call, document, input)
+}

@@ -1,0 +1,87 @@
+package apitest
+
+import (
+	"encoding/binary"
+	"strconv"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/letters"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/messages"
+)
+
+// query answers what a replica is asked.
+func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	response := &messages.QueryResponse{Index: index}
+	switch {
+	case q.GetCall() != nil:
+		id := messages.CallIDFrom(q.GetCall().Id)
+		call, ok := partition.GetCall(state, id, q.GetCall().Arguments, now)
+		if !ok {
+			return nil, retention.Missing(state, "get", id)
+		}
+		response.Call = call
+	case q.GetList() != nil:
+		cursor, err := cursorOf(q.GetList().PageToken)
+		if err != nil {
+			return nil, err
+		}
+		response.Page = partition.ListCalls(state, q.GetList(), cursor, int(q.Skip), now)
+		response.Page.Skipped = q.Skip
+	case q.GetFind() != nil:
+		cursor, err := cursorOf(q.GetFind().GetList().GetPageToken())
+		if err != nil {
+			return nil, err
+		}
+		response.Page = partition.FindCalls(state, q.GetFind(), cursor, now)
+	case q.GetGates() != nil:
+		gate, ok := gates.View(state, q.GetGates().Socket)
+		if !ok {
+			return nil, messages.Errorf(messages.NotFound, "get gate", "socket "+q.GetGates().Socket, "its partition does not know it")
+		}
+		response.Gate = gate
+	case q.GetSchedules() != nil:
+		response.Schedules = schedules.List(state)
+	case q.GetDead() != nil:
+		response.Dead = letters.List(state, q.GetDead())
+	case q.GetRedrive() != nil:
+		replies, err := letters.WouldRedrive(state, messages.GroupID(q.Group), now, q.GetRedrive())
+		if err != nil {
+			return nil, err
+		}
+		response.Redriven = replies
+	case q.GetExplain() != nil:
+		id := messages.CallIDFrom(q.GetExplain().Id)
+		why, ok := partition.Explain(state, id, now)
+		if !ok {
+			return nil, retention.Missing(state, "explain", id)
+		}
+		response.Explanation = why
+	case q.GetWorkflow() != nil:
+		standing, err := partition.Workflow(state, q.GetWorkflow())
+		if err != nil {
+			return nil, err
+		}
+		response.Workflow = standing
+	case q.GetLogs() != nil:
+		response.Logs = partition.Logs(state, messages.CallIDFrom(q.GetLogs().Id), q.GetLogs().Attempt)
+	case q.GetStats() != nil:
+		response.Stats = partition.Count(state, q.GetStats().Socket)
+	case q.GetStandings() != nil:
+		response.Standings = partition.Standings(state)
+	case q.GetWaiting() != nil:
+		response.Waiting = partition.Waiting(state)
+	}
+	return response, nil
+}
+
+func cursorOf(place string) ([]byte, error) {
+	if place == "" {
+		return nil, nil
+	}
+	seq, err := strconv.ParseUint(place, 10, 64)
+	return binary.BigEndian.AppendUint64(nil, seq), err
+}

@@ -1,0 +1,51 @@
+package apitest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+func (w *world) Stow(ctx context.Context, to messages.GroupID, most int, client bool, values []*[]byte) error {
+	return w.Bring(ctx, to, client, messages.TakeApart(w.Level(), values, most))
+}
+
+func (w *world) Level() uint32 { return w.FeatureLevel }
+
+func (w *world) Bring(ctx context.Context, to messages.GroupID, client bool, all []messages.Large) error {
+	for _, l := range all {
+		for i := range l.Chunks() {
+			from, end := l.Chunk(i)
+			reply, _, err := w.Propose(ctx, to, &messages.PutChunk{Hash: l.Hash[:], Size: l.Size, Index: i, Data: messages.PackChunk(w.Level(), l.Text[from:end]), Client: client})
+			if err == nil {
+				err = reply.GetError().Err()
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *world) Fetch(_ context.Context, from messages.GroupID, r messages.Reference) ([]byte, error) {
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	var text []byte
+	var err error
+	for i, chunk := range values.Chunks(w.Groups[from].state, r.Hash[:], 0, r.Chunks()) {
+		if text, err = r.AppendChunk(text, chunk, uint32(i)); err != nil {
+			return nil, err
+		}
+	}
+	if uint64(len(text)) != r.Size {
+		return nil, fmt.Errorf("value %x is not at group %d", r.Hash, from)
+	}
+	return text, nil
+}
+
+// LargeJSON is a text of so many bytes.
+func LargeJSON(size int) string { return `"` + strings.Repeat("x", size-2) + `"` }

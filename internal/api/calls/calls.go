@@ -1,0 +1,247 @@
+// Package calls serves the methods about calls that were sent: their state, results, lists, logs, and
+// what they wait for.
+package calls
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/admission"
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+)
+
+// stateLimit is how long the state of a call is looked for whose time-out is over: less than clients allow beyond it.
+const stateLimit = 2 * time.Second
+
+// Service serves the methods about calls that were sent.
+type Service struct {
+	cluster backend.Cluster
+	network backend.Network
+	reads   *backend.Reader
+	sockets *target.Cache
+	guard   *guard.Guard
+	logger  *slog.Logger
+
+	waiting *admission.InFlight // requests that wait for results
+
+	Traced bool // this node tells of traces: each call has one
+}
+
+// New makes the service, which api.New serves.
+func New(cluster backend.Cluster, network backend.Network, reads *backend.Reader, sockets *target.Cache, guard *guard.Guard, waiting *admission.InFlight, logger *slog.Logger) *Service {
+	return &Service{cluster: cluster, network: network, reads: reads, sockets: sockets, guard: guard, waiting: waiting, logger: logger}
+}
+
+func (s *Service) Result(ctx context.Context, request *connect.Request[messages.ResultRequest]) (*connect.Response[messages.CallInfo], error) {
+	const op = "get result of"
+	if err := s.waiting.Enter(op); err != nil {
+		return nil, err
+	}
+	defer s.waiting.Leave()
+	id, err := s.ParseID(ctx, op, request.Msg.Id)
+	if err != nil {
+		return nil, err
+	}
+	limit, err := rpc.Timeout(op, request.Msg.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	wait, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	info, err := s.result(ctx, wait, op, id, limit)
+	if err == nil && info.Round > 0 && info.Joined != "" { // a past round leads on to the call that waits for its loop
+		head, _ := messages.ParseCallID(info.Joined)
+		if info, err = s.result(ctx, wait, op, head, limit); err == nil {
+			info.Id, info.Joined = id.String(), info.Id
+		}
+	}
+	return rpc.Respond(info, err)
+}
+
+// result gives a call when it has ended, or how it stands when the wait of limit has.
+func (s *Service) result(ctx, wait context.Context, op string, id messages.CallID, limit time.Duration) (info *messages.CallInfo, err error) {
+	call := s.ended(wait, &messages.CallQuery{Id: id.Bytes()})
+	if call == nil {
+		call, err = s.cluster.Await(wait, id)
+	}
+	if err != nil && rpc.TimedOut(ctx, wait) {
+		return s.Reached(ctx, op, id, messages.Errorf(messages.Deadline, op, "call "+id.String(), "its state could not be read within %v", limit).
+			WithHint("ask again: the partition that holds it does not answer now"))
+	}
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
+	}
+	info, err = s.describeWithin(ctx, wait, call)
+	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
+}
+
+func (s *Service) GetCall(ctx context.Context, request *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	const op = "get"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.ParseID(bounded, op, request.Msg.Id)
+	if err != nil {
+		return nil, err
+	}
+	query := &messages.CallQuery{Id: id.Bytes(), Arguments: request.Msg.Arguments}
+	if call := s.ended(bounded, query); call != nil {
+		info, err := s.Describe(ctx, call)
+		if request.Msg.Progress {
+			s.addProgress(bounded, id, info)
+		}
+		return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
+	}
+	info, err := s.Latest(bounded, query, request.Msg.After)
+	if request.Msg.Progress {
+		s.addProgress(bounded, id, info)
+	}
+	if err == nil && request.Msg.Inner {
+		err = s.withInner(bounded, info)
+	}
+	return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
+}
+
+// addProgress says how far a workflow or a running function is, if the node that knows tells.
+func (s *Service) addProgress(ctx context.Context, id messages.CallID, info *messages.CallInfo) {
+	switch {
+	case info.GetIsWorkflow() || info.GetWorkflow() != "":
+		standing, _ := s.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, info.Position.GetIndex())
+		info.Progress = standing.GetProgress()
+	case info.GetState() == StateWord(messages.CallState_RUNNING):
+		// What it has printed is not asked for: no place is behind this one.
+		running := follower{calls: s, id: id, at: messages.LogPlace{Attempt: info.Attempts, Own: math.MaxUint64, Others: math.MaxUint64}}
+		info.Progress = running.printed(ctx, info.Node).GetProgress()
+	}
+}
+
+// withTrace tells the trace of a call that came without one, if there is any: it is called like its run.
+func (s *Service) withTrace(info *messages.CallInfo) *messages.CallInfo {
+	if info != nil && info.TraceId == "" && s.Traced {
+		info.TraceId = strings.ReplaceAll(info.Tracking, "-", "")
+	}
+	return info
+}
+
+// Allow says why the caller may not make a request that is made in their name; nil: they may.
+func (s *Service) Allow(ctx context.Context, procedure string, m proto.Message) error {
+	return s.guard.Allow(ctx, procedure, m)
+}
+
+// May says whether the caller could make a request.
+func (s *Service) May(ctx context.Context, procedure string, m proto.Message) bool {
+	return s.guard.May(ctx, procedure, m)
+}
+
+func (s *Service) CancelCall(ctx context.Context, request *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	const op = "cancel"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.ParseID(bounded, op, request.Msg.Id)
+	if err != nil {
+		return nil, err
+	}
+	why, err := rpc.Reason(request.Msg.Reason, request.Header())
+	if err != nil {
+		return nil, err
+	}
+	reply, position, err := s.cluster.Propose(bounded, id.Partition(), &messages.Cancel{Call: id.Bytes(), Reason: why})
+	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
+	}
+	if call := reply.GetCall().GetCall(); call != nil {
+		info, err := s.Describe(ctx, call)
+		if err == nil {
+			info.Position = position
+		}
+		return rpc.Respond(info, rpc.Annotate(ctx, err, op, "call "+id.String()))
+	}
+	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, position)
+	return rpc.Respond(info, rpc.Annotate(ctx, err, op, "call "+id.String()))
+}
+
+// ParseID reads the id of a call, and refuses one whose partition is none.
+func (s *Service) ParseID(ctx context.Context, op, text string) (messages.CallID, error) {
+	id, err := messages.ParseCallID(text)
+	if err != nil {
+		return id, err
+	}
+	holds, err := s.reads.HoldsCalls(ctx, id.Partition())
+	if err != nil || holds {
+		return id, err
+	}
+	return id, unknownCall(op, id)
+}
+
+// ended gives a call from any replica if it has its terminal state there: that
+// never changes. nil says nothing.
+func (s *Service) ended(ctx context.Context, query *messages.CallQuery) *messages.Call {
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{
+		Group: uint32(messages.CallIDFrom(query.Id).Partition()), Query: &messages.QueryRequest_Call{Call: query}})
+	if err != nil || !terminal(response.GetCall().GetState()) {
+		return nil
+	}
+	return response.Call
+}
+
+// Latest gives a call as it is after all that was acknowledged before.
+func (s *Service) Latest(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.CallInfo, error) {
+	call, position, err := s.Whole(ctx, query, after)
+	if err != nil {
+		return nil, err
+	}
+	info := Info(call)
+	info.Position = position
+	return info, nil
+}
+
+// Whole gives a call as its partition tells it, large values included.
+func (s *Service) Whole(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.Call, *messages.Position, error) {
+	id := messages.CallIDFrom(query.Id)
+	index, err := s.reads.Index(ctx, id.Partition(), after)
+	if err != nil {
+		return nil, nil, err
+	}
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{
+		Group: uint32(id.Partition()), Index: index, Query: &messages.QueryRequest_Call{Call: query}})
+	if err != nil {
+		return nil, nil, err
+	}
+	if response.Call == nil {
+		return nil, nil, unknownCall("get", id)
+	}
+	if err := s.fetch(ctx, ctx, response.Call); err != nil {
+		return nil, nil, err
+	}
+	return response.Call, &messages.Position{Group: uint32(id.Partition()), Index: response.Index}, nil
+}
+
+// Reached gives the state of a call whose end did not come within a limit, or
+// unknown if there is none to be read.
+func (s *Service) Reached(ctx context.Context, op string, id messages.CallID, unknown error) (*messages.CallInfo, error) {
+	bounded, cancel := context.WithTimeout(ctx, stateLimit)
+	defer cancel()
+	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, nil)
+	if errors.Is(err, messages.NotFound) || err != nil && rpc.TimedOut(ctx, bounded) {
+		return nil, unknown
+	}
+	if refusal := s.AllowRepeated(ctx, id); refusal != nil { // it may have waited for another's call with its key
+		return nil, refusal
+	}
+	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
+}
+
+func unknownCall(op string, id messages.CallID) error {
+	return messages.Errorf(messages.NotFound, op, "call "+id.String(), "there is no such call").
+		WithHint("`flowcli ls calls` shows the latest")
+}

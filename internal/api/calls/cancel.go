@@ -1,0 +1,44 @@
+package calls
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// cancelledAtOnce bounds the calls that one request cancels at the same time. The log takes those
+// together that come together.
+const cancelledAtOnce = 64
+
+// CancelCalls cancels calls, each by itself: one that cannot be is told of, and holds up no other.
+func (s *Service) CancelCalls(ctx context.Context, request *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error) {
+	ids := request.Msg.Ids
+	if len(ids) == 0 || len(ids) > messages.MaxDead {
+		return nil, messages.Errorf(messages.Invalid, "cancel", "calls", "%d are named, and it must be 1 to %d", len(ids), messages.MaxDead)
+	}
+	response := &messages.CancelCallsResponse{Calls: make([]*messages.CancelledCall, len(ids))}
+	var cancelling errgroup.Group
+	cancelling.SetLimit(cancelledAtOnce)
+	for i, id := range ids {
+		cancelling.Go(func() error {
+			one := connect.NewRequest(&messages.CancelCallRequest{Id: id, Reason: request.Msg.Reason})
+			if user := request.Header().Get(rpc.UserHeader); user != "" {
+				one.Header().Set(rpc.UserHeader, user)
+			}
+			response.Calls[i] = &messages.CancelledCall{Id: id}
+			answer, err := s.CancelCall(ctx, one)
+			if err != nil {
+				response.Calls[i].Error = rpc.InfoOf(ctx, err)
+				return nil
+			}
+			response.Calls[i].State = answer.Msg.State
+			return nil
+		})
+	}
+	_ = cancelling.Wait() // what went wrong is in the answer
+	return connect.NewResponse(response), nil
+}

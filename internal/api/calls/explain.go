@@ -1,0 +1,194 @@
+package calls
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// CauseEnded is how the partition explains a call that waits for nothing.
+const CauseEnded = "ended"
+
+// Causes that the partition cannot know.
+const (
+	causeNoLeader         = "no_leader"
+	causeNoCPU            = "no_cpu"
+	causeNoSlot           = "no_slot"
+	causeHostGone         = "host_gone"
+	causeProcessorDeleted = "processor_deleted"
+)
+
+// Explain says what a call waits for: what its partition knows, and where that
+// knows of no worker, what the model says of the processor.
+func (s *Service) Explain(ctx context.Context, request *connect.Request[messages.ExplainRequest]) (*connect.Response[messages.Explanation], error) {
+	const op = "explain"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.ParseID(bounded, op, request.Msg.Id)
+	if err != nil {
+		return nil, err
+	}
+	looking, done := context.WithTimeout(bounded, rpc.LeaderTimeout)
+	index, leaderless := s.cluster.ReadIndex(looking, id.Partition())
+	done()
+	response, err := s.cluster.Query(bounded, &messages.QueryRequest{Group: uint32(id.Partition()), Index: index,
+		Query: &messages.QueryRequest_Explain{Explain: &messages.ExplainQuery{Id: id.Bytes()}}})
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
+	}
+	why := response.GetExplanation()
+	why.State = strings.ToLower(why.State)
+	if leaderless != nil && why.Cause != CauseEnded {
+		why.Text = fmt.Sprintf("%s has no leader: most of its replicas are out of reach; before that: %s", id.Partition().Name(), why.Text)
+		why.Cause = causeNoLeader
+		return connect.NewResponse(why), nil
+	}
+	err = s.reads.View(bounded, func(view kv.View, _ uint64) error {
+		Refine(view, s.guard.Seen(ctx, view), why)
+		return nil
+	})
+	if err == nil {
+		s.explainCPU(bounded, id, why)
+	}
+	return rpc.Respond(why, err)
+}
+
+// Refine says why there is no worker, or why ticks go wrong, as far as the model
+// knows. seen are the objects that whoever asks may see; nil: all.
+func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explanation) {
+	switch why.Cause {
+	case CauseEnded:
+		for _, p := range why.Sinks {
+			if sink, ok := model.Get(view, messages.Kind_KIND_SINK, p.Sink); ok {
+				p.Sink = sink.Name
+			}
+		}
+		if why.State == "failed" {
+			target.ExplainMisfit(view, why)
+		}
+		return
+	case "no_worker", causeNoCPU, "building", "starting", "turn", model.Stopped, model.Paused:
+	default:
+		return
+	}
+	if why.Cause == model.Paused && why.State == "running" {
+		return // a workflow that is paused itself: the calls of a paused processor are queued
+	}
+	socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
+	processor, there := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
+	p := processor.GetProcessor()
+	say := func(cause, format string, args ...any) { why.Cause, why.Text = cause, fmt.Sprintf(format, args...) }
+	switch {
+	case socket == nil || !there || processor.Status == model.Deleting:
+		say(causeProcessorDeleted, "its processor was deleted")
+	case why.Cause == model.Stopped, why.Cause == model.Paused:
+		say(why.Cause, "its processor %s is %s", processor.Name, why.Cause)
+	case why.Cause == "turn" && (p.Shortfall == 0 || p.Shortfall < p.Concurrency):
+		if p.Shortfall > 0 {
+			why.Text += fmt.Sprintf("; its processor has %d of the %d CPU slots that it asks for", p.Concurrency-p.Shortfall, p.Concurrency)
+		}
+	case p.Hostname != "" && !hostUp(view, p.Hostname):
+		say(causeHostGone, "its processor is pinned to host %s, which is not there", p.Hostname)
+	case p.Shortfall > 0 && model.WhyNoNode(view, processor) != "":
+		say(causeHostGone, "%s", model.WhyNoNode(view, processor))
+	case p.Shortfall > 0 && p.Shortfall >= p.Concurrency:
+		say(causeNoCPU, "no CPU is free: its processor has none of the %d slots that it asks for%s", p.Concurrency, holders(view, seen))
+	case why.Cause == "building":
+		why.Text = progress(view, processor, why.Text)
+	}
+}
+
+// maxHolders bounds the processors that are named as holding CPUs.
+const maxHolders = 5
+
+// another is what a processor is called that whoever asks may not see.
+const another = "another processor"
+
+// holders says which processors have the CPUs.
+func holders(view kv.View, seen func(*messages.Object) bool) string {
+	deployments, _ := model.List(view, messages.Kind_KIND_DEPLOYMENT, model.Filter{}, "", messages.MaxPageRows)
+	var order []string
+	has := map[string]int32{}
+	for _, o := range deployments {
+		name := nameFor(view, seen, o.GetDeployment().GetProcessor())
+		if has[name] == 0 {
+			order = append(order, name)
+		}
+		has[name] += o.GetDeployment().GetCpus()
+	}
+	var told []string
+	for _, name := range order[:min(len(order), maxHolders)] {
+		told = append(told, fmt.Sprintf("%s has %d", name, has[name]))
+	}
+	switch {
+	case len(order) > maxHolders:
+		return fmt.Sprintf("; %s, and others have more", strings.Join(told, ", "))
+	case len(order) > 0:
+		return "; " + strings.Join(told, ", ")
+	}
+	return ""
+}
+
+// nameFor is what a processor is called to whoever sees some objects.
+func nameFor(view kv.View, seen func(*messages.Object) bool, id string) string {
+	o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, id)
+	if !ok || seen != nil && !seen(o) {
+		return another
+	}
+	return o.Name
+}
+
+// progress says how far the environments of a processor are.
+func progress(view kv.View, processor *messages.Object, text string) string {
+	deployments, _ := model.List(view, messages.Kind_KIND_DEPLOYMENT, model.Filter{Processor: processor.Name}, "", messages.MaxPageRows)
+	for _, d := range deployments {
+		if d.Status == model.Building && d.Message != "" {
+			text = "building environment on " + d.GetDeployment().GetHostname() + ": " + lastLine(d.Message)
+		}
+	}
+	return text
+}
+
+func lastLine(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}
+
+func hostUp(view kv.View, host string) bool {
+	nodes, _ := model.List(view, messages.Kind_KIND_NODE, model.Filter{}, "", messages.MaxPageRows)
+	for _, o := range nodes {
+		if o.Status == model.Up && (o.GetNode().GetHostname() == host || o.Name == host) {
+			return true
+		}
+	}
+	return false
+}
+
+// Logs gives what a call's attempts have printed.
+func (s *Service) Logs(ctx context.Context, request *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error) {
+	const op = "get logs of"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.ParseID(bounded, op, request.Msg.Id)
+	if err != nil {
+		return nil, err
+	}
+	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, nil)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
+	}
+	response, err := s.cluster.Query(bounded, &messages.QueryRequest{Group: uint32(id.Partition()), Index: info.Position.GetIndex(),
+		Query: &messages.QueryRequest_Logs{Logs: &messages.LogsQuery{Id: id.Bytes(), Attempt: request.Msg.Attempt}}})
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
+	}
+	return connect.NewResponse(&messages.LogsResponse{Call: info, Logs: response.Logs}), nil
+}

@@ -1,0 +1,128 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// explainCPU says that a call waits for a CPU, or for a slot that waits itself. Only the nodes
+// know: for its partition it waits behind others, or a slot has it already.
+func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messages.Explanation) {
+	switch why.Cause {
+	case "running", "leased", "turn", "no_worker", causeNoCPU:
+	default:
+		return
+	}
+	processor, placed, others := s.whereItRuns(ctx, why)
+	lending, busy := 0, 0
+	for _, node := range placed {
+		now, err := s.network.Slots(ctx, node, 0)
+		if err != nil {
+			continue
+		}
+		lending, busy = lending+slotsThat(now, processor.Id, "lending"), busy+slotsThat(now, processor.Id, "busy")
+		_ = s.reads.View(ctx, func(view kv.View, _ uint64) error {
+			seen := s.guard.Seen(ctx, view)
+			for _, slot := range now.Slots {
+				slot.Processor = nameFor(view, seen, slot.ProcessorId)
+			}
+			return nil
+		})
+		if text := lacksCPU(now, processor.Id, id, why.State == "running"); text != "" {
+			why.Cause, why.Text = causeNoCPU, text
+			if slices.ContainsFunc(now.Slots, func(s *messages.SlotInfo) bool { return s.ProcessorId == processor.Id && s.LacksMemory }) {
+				why.Text = fmt.Sprintf("other workers on node %s have the memory that its processor's --memory asks for; it runs when their calls end", now.Node)
+			}
+			return
+		}
+	}
+	if busy > 0 || why.State != "queued" || processor == nil {
+		return
+	}
+	for _, node := range others {
+		now, _ := s.network.Slots(ctx, node, 0) // one that does not answer is left out
+		lending += slotsThat(now, processor.Id, "lending")
+	}
+	if most := processor.GetProcessor().GetConcurrency(); lending > 0 && lending >= int(most) {
+		why.Cause = causeNoSlot
+		why.Text = fmt.Sprintf("all that %s runs waits for other calls, maybe for this one, and with -w %d it runs no more at a time; to let more run: flowcli update processor %s -w %d",
+			processor.Name, most, processor.Name, min(2*most, model.MaxConcurrency))
+	}
+}
+
+// whereItRuns gives a call's processor, the nodes where that is placed, and the others that are up: it may have slots there, too.
+func (s *Service) whereItRuns(ctx context.Context, why *messages.Explanation) (processor *messages.Object, placed, others []messages.NodeID) {
+	_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // without it there is nothing to add
+		socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
+		processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
+		deployments, _ := model.List(view, messages.Kind_KIND_DEPLOYMENT, model.Filter{Processor: processor.GetName()}, "", messages.MaxPageRows)
+		for _, d := range deployments {
+			if d.GetDeployment().GetProcessor() == processor.GetId() && (why.Node == "" || d.GetDeployment().GetHostname() == why.Node) {
+				placed = append(placed, messages.NodeID(d.GetDeployment().GetNode()))
+			}
+		}
+		nodes, _ := model.List(view, messages.Kind_KIND_NODE, model.Filter{}, "", messages.MaxPageRows)
+		for _, n := range nodes {
+			if id := messages.NodeID(n.Id); n.Status == model.Up && !slices.Contains(placed, id) {
+				others = append(others, id)
+			}
+		}
+		return nil
+	})
+	return processor, placed, others
+}
+
+// slotsThat is how many slots of a processor are in a state at a node: one that lends runs a call that waits for another.
+func slotsThat(now *messages.NodeSlots, processor, state string) (n int) {
+	for _, slot := range now.GetSlots() {
+		if slot.ProcessorId == processor && slot.State == state {
+			n++
+		}
+	}
+	return n
+}
+
+// lacksCPU says who has the CPUs of a node that a call waits for; nothing, if it does not.
+// leased: a slot has the call, else it waits for any slot of its processor.
+func lacksCPU(now *messages.NodeSlots, processor string, id messages.CallID, leased bool) string {
+	has := map[string]int{}
+	var waits *messages.SlotInfo
+	for _, slot := range now.Slots {
+		switch {
+		case slot.State == "busy":
+			has[slot.Processor]++
+			if slot.ProcessorId == processor && !leased {
+				return "" // it waits for its turn there
+			}
+		case slot.Cpus > 0: // it keeps them with --min
+			has[slot.Processor]++
+		case slot.State != "waiting" || slot.ProcessorId != processor || leased && slot.Call != id.String():
+		case waits == nil || slot.Place < waits.Place:
+			waits = slot
+		}
+	}
+	if waits == nil {
+		return ""
+	}
+	names := slices.SortedFunc(maps.Keys(has), func(a, b string) int { return cmp.Or(cmp.Compare(has[b], has[a]), cmp.Compare(a, b)) })
+	var told []string
+	for _, name := range names[:min(len(names), maxHolders)] {
+		told = append(told, fmt.Sprintf("%s has %d", name, has[name]))
+	}
+	place := "it is next in line"
+	switch {
+	case waits.Place == 2:
+		place = "another is before it in line"
+	case waits.Place > 2:
+		place = fmt.Sprintf("%d are before it in line", waits.Place-1)
+	}
+	return fmt.Sprintf("no CPU is free on node %s: %s; %s", now.Node, strings.Join(told, ", "), place)
+}

@@ -1,0 +1,176 @@
+package calls
+
+import (
+	"context"
+	"math"
+	"strconv"
+	"time"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// findFor is how long one page of a search takes at most, but for the last look that it began.
+// There is no index of texts: who waits is to hear how far it is.
+const findFor = time.Second
+
+// FindCalls looks through the records of all partitions, the newest first.
+func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messages.FindCallsRequest]) (*connect.Response[messages.FindCallsResponse], error) {
+	const op, subject = "find", "calls"
+	m := request.Msg
+	rows, err := rpc.Rows(op, subject, m.Rows, callRows, MaxResultRows)
+	if err != nil {
+		return nil, err
+	}
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	if m.Key != "" {
+		response, err := s.findByKey(bounded, m.Key)
+		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
+	}
+	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: m.States, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})
+	if err != nil {
+		return nil, err
+	}
+	begin, err := ParsePageToken(op, m.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := s.reads.Partitions(bounded)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	search := &search{service: s, query: &messages.FindQuery{List: query, Text: m.Text, Type: m.Type, Until: m.Until}, rows: rows}
+	for _, group := range groups {
+		search.parts = append(search.parts, &searched{group: group, place: begin[group], reached: math.MaxInt64})
+	}
+	response, err := search.page(bounded, time.Now().Add(findFor))
+	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
+}
+
+// search looks for calls in all partitions, and gives what it finds as one list.
+type search struct {
+	service *Service
+	query   *messages.FindQuery
+	rows    int
+	parts   []*searched
+}
+
+// searched is how far a partition has been looked through.
+type searched struct {
+	group   messages.GroupID
+	place   string           // behind which the search goes on; empty: at the latest call
+	found   []*messages.Call // behind that place, the latest first
+	behind  string           // place of the last call that was looked at; empty: it was the last there is
+	read    bool             // found and behind are as said
+	reached int64            // all received later than this have been looked at
+	looked  int64
+	total   int64
+}
+
+// done says that there is nothing left to be found in a partition.
+func (p *searched) done() bool { return p.read && len(p.found) == 0 && p.behind == "" }
+
+func (s *search) page(ctx context.Context, end time.Time) (*messages.FindCallsResponse, error) {
+	response := &messages.FindCallsResponse{}
+	for first := true; first || time.Now().Before(end); first = false {
+		if err := s.look(ctx); err != nil {
+			return nil, err
+		}
+		for len(response.Calls) < s.rows {
+			next := s.next()
+			if next == nil {
+				break
+			}
+			response.Calls = append(response.Calls, Info(next.found[0]))
+			next.place, next.found = placeOf(next.found[0]), next.found[1:]
+		}
+		if len(response.Calls) == s.rows || s.over() {
+			break
+		}
+	}
+	places := PageToken{}
+	for _, p := range s.parts {
+		response.Looked += p.looked
+		response.Total += p.total
+		if len(p.found) > 0 {
+			p.reached = p.found[0].Received
+		}
+		if !p.done() {
+			response.Reached = max(response.Reached, p.reached)
+		}
+		if len(p.found) == 0 && p.read {
+			p.place = p.behind
+			if p.behind == "" {
+				p.place = "0" // there is none behind it
+			}
+		}
+		if p.place == "" { // what comes from now on belongs to another search
+			p.place = strconv.FormatUint(p.found[0].Seq+1, 10)
+		}
+		places[p.group] = p.place
+	}
+	if !s.over() {
+		response.NextPageToken = FormatPageToken(places)
+	}
+	return response, nil
+}
+
+// over says that there is nothing left to be found.
+func (s *search) over() bool {
+	for _, p := range s.parts {
+		if !p.done() {
+			return false
+		}
+	}
+	return true
+}
+
+// look asks each partition that has nothing left of what it found, and is not done.
+func (s *search) look(ctx context.Context) error {
+	var asking errgroup.Group
+	for _, p := range s.parts {
+		if len(p.found) > 0 || p.done() {
+			continue
+		}
+		asking.Go(func() error {
+			if p.read {
+				p.place = p.behind
+			}
+			list := &messages.ListCallsRequest{Socket: s.query.List.Socket, States: s.query.List.States, Unfinished: s.query.List.Unfinished,
+				Tracking: s.query.List.Tracking, Since: s.query.List.Since, Sight: s.query.List.Sight, Rows: int32(s.rows), PageToken: p.place}
+			answer, err := s.service.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(p.group), Query: &messages.QueryRequest_Find{
+				Find: &messages.FindQuery{List: list, Text: s.query.Text, Type: s.query.Type, Until: s.query.Until}}})
+			if err != nil {
+				return err
+			}
+			page := answer.GetPage()
+			p.found, p.behind, p.read = page.GetCalls(), placeIn(page.GetNext()), true
+			p.looked, p.total = p.looked+page.GetLooked(), page.GetTotal()
+			if page.GetReached() > 0 {
+				p.reached = page.GetReached()
+			}
+			return nil
+		})
+	}
+	return asking.Wait()
+}
+
+// next is the partition that has the latest of what was found, unless another one may yet have a
+// later one.
+func (s *search) next() (latest *searched) {
+	for _, p := range s.parts {
+		if len(p.found) > 0 && (latest == nil || p.found[0].Received > latest.found[0].Received) {
+			latest = p
+		}
+	}
+	for _, p := range s.parts {
+		if latest != nil && len(p.found) == 0 && !p.done() && p.reached > latest.found[0].Received {
+			return nil
+		}
+	}
+	return latest
+}

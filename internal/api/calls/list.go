@@ -1,0 +1,125 @@
+package calls
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// MaxResultRows bounds the rows of a page of calls with their results.
+const MaxResultRows = 100
+
+// callRows is how many calls a page has when the request names no number.
+const callRows = 10
+
+// ListCalls asks each partition for its calls and merges them by the time at
+// which they were received. The page token holds the place that was reached in
+// each partition, so calls that come meanwhile do not shift the pages.
+func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+	const op, subject = "list", "calls"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	m := request.Msg
+	rows, skip, err := pageOf(op, m)
+	if err != nil {
+		return nil, err
+	}
+	query, err := s.callQuery(bounded, op, m)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := s.reads.Partitions(bounded)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	begin, err := ParsePageToken(op, m.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	for _, place := range m.After {
+		if _, err := s.reads.Index(bounded, messages.GroupID(place.GetGroup()), place); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
+	pages := newMerge(s.cluster, query, groups, begin, m.After)
+	if err := pages.skip(bounded, skip); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	calls, err := pages.take(bounded, rows, m.Results)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	response := &messages.ListCallsResponse{Total: pages.total(), AtGates: pages.atGates(), UnderWay: pages.underWay(), AsOf: pages.asOf()}
+	for _, call := range calls {
+		response.Calls = append(response.Calls, Info(call))
+	}
+	if pages.more() {
+		response.NextPageToken = FormatPageToken(pages.places())
+	}
+	return connect.NewResponse(response), nil
+}
+
+// InRun says whether a run has calls among those that a sight shows; nil: all.
+func (s *Service) InRun(ctx context.Context, run string, sight *messages.Sight) (bool, error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	groups, err := s.reads.Partitions(bounded)
+	if err != nil {
+		return false, err
+	}
+	query := &messages.ListCallsRequest{Tracking: run, Sight: sight}
+	found, err := newMerge(s.cluster, query, groups, nil, nil).take(bounded, 1, false)
+	return len(found) > 0, err
+}
+
+// pageOf reads how many rows are wanted, and how many to pass over before.
+func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error) {
+	most := int32(messages.MaxPageRows)
+	if m.Results {
+		most = MaxResultRows
+	}
+	if rows, err = rpc.Rows(op, "calls", m.Rows, callRows, most); err != nil {
+		return 0, 0, err
+	}
+	switch {
+	case m.Page < 0:
+		return 0, 0, messages.Errorf(messages.Invalid, op, "calls", "page %d: pages are counted from 1", m.Page)
+	case m.Page > 1 && m.PageToken != "":
+		return 0, 0, messages.Errorf(messages.Invalid, op, "calls", "a page token and a page number are both given; one is enough")
+	case m.Page > 1:
+		skip = int(m.Page-1) * rows
+	}
+	return rows, skip, nil
+}
+
+// callQuery is the request as a partition gets it: the socket by its id, the
+// rest checked.
+func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
+	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until}
+	for _, word := range m.States {
+		if _, ok := stateOf(word); !ok {
+			return nil, messages.Errorf(messages.Invalid, op, "calls", "there is no state %q", word).
+				WithHint("states are received, waiting, queued, running, finished, failed, cancelled and expired")
+		}
+	}
+	if _, err := rpc.Tracking(op, m.Tracking); err != nil {
+		return nil, err
+	}
+	var err error
+	if query.Sight, err = s.guard.Sight(ctx); err != nil {
+		return nil, err
+	}
+	if query.Awaiting = m.Awaiting; m.Workflows || m.Awaiting {
+		query.Socket = messages.WorkflowSocket
+	} else if m.Socket != "" {
+		to, err := s.sockets.Find(ctx, op, m.Socket)
+		if err != nil {
+			return nil, err
+		}
+		query.Socket = to.ID
+	}
+	return query, nil
+}

@@ -1,0 +1,132 @@
+package calls
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	// firstPause is the pause after the first look for members. It doubles up to followPause.
+	firstPause = 5 * time.Millisecond
+	// memberBytes is the size from which an answer takes no further member.
+	memberBytes = 1 << 20
+)
+
+// Standing asks a workflow's partition about it, at a replica that has applied index.
+func (s *Service) Standing(ctx context.Context, query *messages.WorkflowQuery, index uint64) (*messages.WorkflowStanding, error) {
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(messages.CallIDFrom(query.Id).Partition()), Index: index,
+		Query: &messages.QueryRequest_Workflow{Workflow: query}})
+	return response.GetWorkflow(), err
+}
+
+// AwaitMembers waits until a workflow's result has members that the client does not know, or the workflow
+// has ended. As with Results, the request says what the client knows, so that any node can answer it.
+func (s *Service) AwaitMembers(ctx context.Context, m *messages.MembersRequest) (*messages.MembersResponse, error) {
+	const op = "get members of"
+	if err := s.waiting.Enter(op); err != nil {
+		return nil, err
+	}
+	defer s.waiting.Leave()
+	id, err := s.ParseID(ctx, op, m.Id)
+	if err != nil {
+		return nil, err
+	}
+	limit, err := rpc.Timeout(op, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	wait, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	look := &memberLook{calls: s, id: id, known: m.Known, indexes: map[messages.GroupID]uint64{}}
+	for pause := firstPause; ; pause = min(2*pause, followPause) {
+		response, err := look.next(ctx)
+		if err != nil || response.Ended || len(response.Members) > 0 {
+			return response, rpc.Annotate(ctx, err, op, "workflow "+m.Id)
+		}
+		select {
+		case <-time.After(pause):
+		case <-wait.Done():
+			return response, rpc.Annotate(ctx, ctx.Err(), op, "workflow "+m.Id)
+		}
+	}
+}
+
+// memberLook looks for the members of one workflow's result.
+type memberLook struct {
+	calls   *Service
+	id      messages.CallID
+	known   messages.Known
+	indexes map[messages.GroupID]uint64 // each partition's leader is asked only once how far its log is
+}
+
+func (l *memberLook) index(ctx context.Context, partition messages.GroupID) (index uint64, err error) {
+	if l.indexes[partition] == 0 {
+		l.indexes[partition], err = l.calls.reads.Index(ctx, partition, nil)
+	}
+	return l.indexes[partition], err
+}
+
+// next gives the members that are new now.
+func (l *memberLook) next(ctx context.Context) (*messages.MembersResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	index, err := l.index(ctx, l.id.Partition())
+	if err != nil {
+		return nil, err
+	}
+	standing, err := l.calls.Standing(ctx, &messages.WorkflowQuery{Id: l.id.Bytes(), Members: true, Known: l.known}, index)
+	if err != nil {
+		return nil, err
+	}
+	response, size := &messages.MembersResponse{Ended: terminal(standing.State) && len(standing.Members) == 0}, 0
+	for _, kept := range standing.Members {
+		l.known = l.known.With(int(kept.Index))
+		value, err := l.value(ctx, kept)
+		if errors.Is(err, messages.NotFound) || errors.Is(err, messages.Gone) || err == nil && len(value) == 0 {
+			continue // it gave nothing, or that is not kept any more
+		}
+		if err != nil {
+			return nil, err
+		}
+		response.Members = append(response.Members, &messages.ListMember{Index: kept.Index, Result: asInList(kept, value)})
+		if size += len(value); size > memberBytes {
+			break
+		}
+	}
+	return response, nil
+}
+
+// value gives the JSON text of a member, from its call if the workflow does not keep it.
+func (l *memberLook) value(ctx context.Context, kept *messages.KeptMember) ([]byte, error) {
+	holder := &messages.Call{Id: l.id.Bytes(), Result: kept.Value}
+	if len(kept.Call) > 0 {
+		partition := messages.CallIDFrom(kept.Call).Partition()
+		index, err := l.index(ctx, partition)
+		if err != nil {
+			return nil, err
+		}
+		response, err := l.calls.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(partition), Index: index,
+			Query: &messages.QueryRequest_Call{Call: &messages.CallQuery{Id: kept.Call}}})
+		if err != nil {
+			return nil, err
+		}
+		holder.Id, holder.Result = kept.Call, response.GetCall().GetResult()
+	}
+	err := l.calls.fetch(ctx, ctx, holder)
+	return holder.Result, err
+}
+
+// asInList writes a member as it stands in the workflow's result.
+func asInList(kept *messages.KeptMember, value []byte) string {
+	switch {
+	case kept.Failed:
+		return `{"error":` + string(value) + "}"
+	case kept.Collected:
+		return `{"value":` + string(value) + "}"
+	}
+	return string(value)
+}

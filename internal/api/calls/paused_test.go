@@ -1,0 +1,15 @@
+package calls
+
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestAPausedWorkflowIsNotLaidToAProcessor(t *testing.T) {
+	why := &messages.Explanation{State: "running", Cause: model.Paused, Text: "paused"}
+	if Refine(nil, nil, why); why.Text != "paused" {
+		t.Errorf("it says %q", why.Text)
+	}
+}

@@ -1,0 +1,96 @@
+package calls
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/api/admission"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// Question gives what came into an event that a call waits for, also by way of a workflow further in.
+func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*messages.Question, error) {
+	const op = "get the question of"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	subject := "workflow " + m.Id
+	all, err := s.allEvents(bounded, op, m.Id)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	meant := slices.DeleteFunc(all, func(e InnerEvent) bool { return !e.Is(m.Event, m.Path) })
+	if len(meant) > 1 {
+		var paths []string
+		for _, e := range meant[:min(len(meant), MostNamed)] {
+			paths = append(paths, e.Path)
+		}
+		return nil, Several(op, subject, meant, strings.Join(paths, ", "))
+	}
+	var question *messages.Question
+	if len(meant) == 1 {
+		if question, err = s.cameInto(bounded, meant[0], m.SmallOnly); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
+	if question.GetSize() == 0 {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "no part that you may see waits for %s now", strings.TrimSuffix(m.Event+" at "+m.Path, " at ")).
+			WithHint("`flowcli workflow show %s` shows what it waits for", m.Id)
+	}
+	return question, nil
+}
+
+// allEvents gives a call's own events, and those further in that the caller may see.
+func (s *Service) allEvents(ctx context.Context, op, text string) ([]InnerEvent, error) {
+	id, err := s.ParseID(ctx, op, text)
+	if err != nil {
+		return nil, err
+	}
+	call, err := s.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
+	if err != nil {
+		return nil, err
+	}
+	sight, err := s.guard.Sight(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.InnerEvents(ctx, call, sight)
+	for _, e := range call.Awaits {
+		all = append(all, InnerEvent{e, call.Id, e.Path})
+	}
+	return all, err
+}
+
+// cameInto gives what came into an event; it has no size if that has been answered meanwhile.
+func (s *Service) cameInto(ctx context.Context, e InnerEvent, smallOnly bool) (*messages.Question, error) {
+	if err := s.Allow(ctx, messagesconnect.WorkflowsGetQuestionProcedure, &messages.QuestionRequest{Id: e.Workflow}); err != nil {
+		return nil, err
+	}
+	id, err := messages.ParseCallID(e.Workflow)
+	if err != nil {
+		return nil, err
+	}
+	index, err := s.reads.Index(ctx, id.Partition(), nil)
+	if err != nil {
+		return nil, err
+	}
+	standing, err := s.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes(), Question: &e.OwnPath}, index)
+	if err != nil {
+		return nil, err
+	}
+	text := standing.GetQuestion()
+	r, large := messages.ReadReference(text)
+	switch {
+	case !large:
+		return &messages.Question{Value: string(text), Size: uint64(len(text))}, nil
+	case smallOnly && r.Size > messages.MaxInline:
+		return &messages.Question{Size: r.Size}, nil
+	}
+	if err := admission.ReservationOf(ctx).ReserveAnswer(ctx, int64(r.Size)); err != nil {
+		return nil, err
+	}
+	text, err = s.cluster.Fetch(ctx, id.Partition(), r)
+	return &messages.Question{Value: string(text), Size: r.Size}, err
+}

@@ -1,0 +1,79 @@
+package calls
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/internal/api/admission"
+	"github.com/elasticcode/flow/messages"
+)
+
+// DescribeEnd is the end of a call that was sent just now.
+func (s *Service) DescribeEnd(ctx context.Context, answer *messages.CallResponse) (*messages.CallInfo, error) {
+	if answer.Duplicate {
+		if err := s.AllowRepeated(ctx, messages.CallIDFrom(answer.Call.Id)); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.fetch(ctx, ctx, answer.Call); err != nil {
+		return nil, err
+	}
+	return EndInfo(answer), nil
+}
+
+// AllowRepeated says why whoever sent a key again may not hear of the call that has it; nil: they may.
+func (s *Service) AllowRepeated(ctx context.Context, id messages.CallID) error {
+	return s.guard.AllowRepeated(ctx, id)
+}
+
+// Describe is a call as people see it, large values included.
+func (s *Service) Describe(ctx context.Context, c *messages.Call) (*messages.CallInfo, error) {
+	return s.describeWithin(ctx, ctx, c)
+}
+
+// describeWithin is told, to a client that waits for room for large values until wait ends.
+func (s *Service) describeWithin(ctx, wait context.Context, c *messages.Call) (*messages.CallInfo, error) {
+	if err := s.fetch(ctx, wait, c); err != nil {
+		return nil, err
+	}
+	return Info(c), nil
+}
+
+// valuesOf gives the places of a call's values.
+func valuesOf(c *messages.Call) []*[]byte {
+	places := append([]*[]byte{&c.Result, &c.Output}, c.Arguments.Places()...)
+	if c.Rerun != nil {
+		places = append(places, &c.Rerun.Input)
+	}
+	return places
+}
+
+// HasLargeValues says whether values of a call are to be fetched.
+func HasLargeValues(c *messages.Call) bool {
+	for _, place := range valuesOf(c) {
+		if _, ok := messages.ReadReference(*place); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// fetch puts a call's large values into their places. It waits for room for them no
+// longer than wait lasts.
+func (s *Service) fetch(ctx, wait context.Context, c *messages.Call) error {
+	group := messages.CallIDFrom(c.Id).Partition()
+	for _, place := range valuesOf(c) {
+		r, ok := messages.ReadReference(*place)
+		if !ok {
+			continue
+		}
+		if err := admission.ReservationOf(ctx).ReserveAnswer(wait, int64(r.Size)); err != nil {
+			return err
+		}
+		text, err := s.cluster.Fetch(ctx, group, r)
+		if err != nil {
+			return err
+		}
+		*place = text
+	}
+	return nil
+}

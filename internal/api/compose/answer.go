@@ -1,0 +1,192 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
+	"github.com/elasticcode/flow/messages"
+)
+
+func asError(err error, to **messages.Error) bool { return errors.As(err, to) }
+
+// look warns of what nobody refuses, and few want.
+func (s *Service) look(p *plan, after kv.View) {
+	wired := model.Wired(after)
+	for _, name := range p.touched() {
+		socket, there := model.Get(after, messages.Kind_KIND_SOCKET, name)
+		if !there {
+			continue
+		}
+		for _, argument := range unfilled(wired(socket)) {
+			p.warn("nothing fills %s of socket %s: what comes there will wait for it", argument, name)
+		}
+		if plug := p.addedCycle(wired(socket)); plug != "" {
+			p.warn("plug %s closes a cycle through socket %s: calls may go round for ever, and a full mailbox holds none of them back", plug, name)
+		}
+		if wrong := s.network.Misfit(after, socket); wrong != "" {
+			p.warn("the ticks of socket %s would make no calls: %s", name, wrong)
+		}
+	}
+	for _, c := range p.changes {
+		p.warnOf(c, after)
+	}
+}
+
+// touched are the sockets that change, or to which other plugs lead than before.
+func (p *plan) touched() (names []string) {
+	for _, c := range p.changes {
+		for _, o := range []*Object{c.Before, c.After} {
+			switch {
+			case o == nil || c.Action == Left:
+			case c.Kind == messages.Kind_KIND_SOCKET:
+				names = append(names, c.Name)
+			case c.Kind == messages.Kind_KIND_PLUG:
+				names = append(names, o.Values["to"])
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// addedCycle names a plug that the plan adds or changes, and by which a socket's calls can come back to it.
+func (p *plan) addedCycle(socket *messages.ConfigureSocket) string {
+	for _, in := range socket.Incoming {
+		if in.Cyclic && slices.ContainsFunc(p.changes, func(c *Change) bool {
+			return c.Kind == messages.Kind_KIND_PLUG && c.Name == in.Name && c.Action != Left
+		}) {
+			return in.Name
+		}
+	}
+	return ""
+}
+
+// unfilled are the arguments for which a gate waits, and to which no plug leads.
+func unfilled(c *messages.ConfigureSocket) (arguments []string) {
+	if c.Wait || len(c.Parameters) == 0 {
+		return nil
+	}
+	for _, in := range gate.Inputs(c) {
+		filled := slices.ContainsFunc(c.Incoming, func(p *messages.PlugFrom) bool {
+			return p.Argument == in.Argument || p.Argument == "" && c.Parameters[0].Name == in.Argument
+		})
+		if !filled {
+			arguments = append(arguments, in.Argument)
+		}
+	}
+	return arguments
+}
+
+func (p *plan) warnOf(c *Change, after kv.View) {
+	if c.Before != nil && c.Action == Alter && c.Before.document != "" && c.Before.document != p.document.Name {
+		p.warn("%s %s is part of document %s, which may change it back", c.Kind.Word(), c.Name, c.Before.document)
+	}
+	if c.Kind != messages.Kind_KIND_PROCESSOR {
+		return
+	}
+	if repository := c.Before.secret(); repository != redacted(repository) && (c.Action == Remove || c.After.secret() != redacted(repository) && c.After.secret() != repository) {
+		p.warn("the credentials for the repository of processor %s are in no document: to take this back, give them again", c.Name)
+	}
+	o, there := model.Get(after, c.Kind, c.Name)
+	if short := o.GetProcessor().GetShortfall(); there && short > 0 && c.Action != Remove {
+		why := "the network has no more CPUs"
+		if o.GetProcessor().Memory > 0 {
+			why += " with memory for it"
+		}
+		p.warn("processor %s gets %d of %d slots: %s", c.Name, o.GetProcessor().Concurrency-short, o.GetProcessor().Concurrency, cmp.Or(model.WhyNoNode(after, o), why))
+	}
+}
+
+// secret is the address of a repository as it is kept, or written.
+func (o *Object) secret() string {
+	switch {
+	case o == nil:
+		return ""
+	case o.stored != nil:
+		return o.stored.GetProcessor().GetGitrepo()
+	}
+	return o.Values[gitrepo]
+}
+
+// conflicts says whether a change is of something that somebody else has changed since it
+// was seen.
+func (p *plan) conflicts(c *Change) bool {
+	for _, seen := range p.request.Seen {
+		if seen.Kind == c.Kind && seen.Name == c.Name {
+			return c.Action != Left && seen.Mark != c.mark()
+		}
+	}
+	return false
+}
+
+// mark is that of what is there; empty: nothing is.
+func (c *Change) mark() string {
+	if c.Before == nil {
+		return ""
+	}
+	return c.Before.mark()
+}
+
+func (p *plan) checkSeen() error {
+	for _, c := range p.changes {
+		if !p.conflicts(c) {
+			continue
+		}
+		reason, both := "somebody has changed it since", []string{}
+		if c.Before == nil {
+			reason = "somebody has deleted it since"
+		}
+		for _, v := range c.values() {
+			both = append(both, fmt.Sprintf("%s is %s, you want %s", v.Word, orNothing(v.Before), orNothing(v.After)))
+		}
+		if len(both) > 0 && c.Before != nil {
+			reason += ": " + strings.Join(both, "; ")
+		}
+		return messages.Errorf(messages.Conflict, composing, c.Kind.Word()+" "+c.Name, "%s", reason).
+			WithHint("nothing was changed; look at the plan again")
+	}
+	return nil
+}
+
+func orNothing(value string) string {
+	if value == "" {
+		return "empty"
+	}
+	return value
+}
+
+// values are the words of a change, before and after, without credentials.
+func (c *Change) values() (values []*messages.ComposeValue) {
+	if c.commit != "" {
+		return []*messages.ComposeValue{{Word: "commit", Before: short(c.Before.stored.GetProcessor().GetResolvedCommit()), After: short(c.commit)}}
+	}
+	if was, is := c.Before.keptTree(), c.After.keptTree(); was != is && is != "" {
+		return []*messages.ComposeValue{{Word: answering, Before: was, After: is}}
+	}
+	for _, w := range c.Words {
+		v := &messages.ComposeValue{Word: w.name, After: w.shown(c.After.get(w))}
+		if c.Before != nil {
+			v.Before = c.Before.get(w)
+		}
+		values = append(values, v)
+	}
+	return values
+}
+
+// short is a commit's hash as people write it.
+func short(commit string) string { return commit[:min(len(commit), 12)] }
+
+func (p *plan) answer() *messages.ComposePlan {
+	answer := &messages.ComposePlan{Document: p.document.Name, Warnings: p.warnings, Inverse: Inverse(p.document.Name, p.changes).YAML()}
+	for _, c := range p.changes {
+		answer.Changes = append(answer.Changes, &messages.ComposeChange{Action: c.Action, Kind: c.Kind, Name: c.Name,
+			Values: c.values(), Mark: c.mark(), Conflict: p.conflicts(c), Reads: p.reads[c.Reference].GetGitrepo() != ""})
+	}
+	return answer
+}

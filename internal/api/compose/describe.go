@@ -1,0 +1,132 @@
+package compose
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Describe gives what people have made, without what is on its way out.
+func Describe(view kv.View) *Document {
+	d := &Document{}
+	names := map[string]string{} // by id
+	queues := map[string]string{}
+	for _, s := range sections {
+		for stored := range all(view, s.kind) {
+			names[stored.Id] = stored.Name
+			if stored.Status == model.Deleting {
+				continue
+			}
+			o := &Object{Reference: Reference{Kind: s.kind, Name: stored.Name}, Values: map[string]string{}, document: stored.Document, stored: stored}
+			shown := model.Redacted(stored)
+			for _, w := range s.words {
+				o.Values[w.name] = w.read(shown)
+			}
+			o.name(names)
+			switch s.kind {
+			case messages.Kind_KIND_NETWORK:
+				o.Name = ""
+			case messages.Kind_KIND_SOCKET:
+				queues[o.Name] = o.Values["queue"]
+			case messages.Kind_KIND_PLUG:
+				if o.Values["queue"] == queues[o.Values["to"]] {
+					o.Values["queue"] = "" // it goes by its target's
+				}
+			}
+			d.Objects = append(d.Objects, o)
+		}
+	}
+	plugs := slices.IndexFunc(d.Objects, func(o *Object) bool { return o.Kind == messages.Kind_KIND_PLUG })
+	if plugs >= 0 { // a gate that waits for all gives what they bring in the order in which they were added
+		end := slices.IndexFunc(d.Objects[plugs:], func(o *Object) bool { return o.Kind != messages.Kind_KIND_PLUG })
+		if end < 0 {
+			end = len(d.Objects) - plugs
+		}
+		slices.SortStableFunc(d.Objects[plugs:plugs+end], func(a, b *Object) int { return model.EarlierAdded(a.stored, b.stored) })
+	}
+	return d
+}
+
+// referring are the words whose fields hold ids.
+var referring = []string{"processor", "queue", "from", "to"}
+
+// name puts names in the places of ids.
+func (o *Object) name(names map[string]string) {
+	for _, w := range referring {
+		if name, known := names[o.Values[w]]; known {
+			o.Values[w] = name
+		}
+	}
+}
+
+// all gives the objects of a kind by name.
+func all(view kv.View, kind messages.Kind) iter.Seq[*messages.Object] {
+	return func(yield func(*messages.Object) bool) {
+		for after := ""; ; {
+			page, _ := model.List(view, kind, model.Filter{}, after, messages.MaxPageRows)
+			for _, o := range page {
+				if !yield(o) {
+					return
+				}
+				after = o.Name
+			}
+			if len(page) < messages.MaxPageRows {
+				return
+			}
+		}
+	}
+}
+
+// of gives the part of a document that the document of a name has made.
+func (d *Document) of(name string) *Document {
+	part := &Document{Name: name}
+	for _, o := range d.Objects {
+		if name == "" && !o.untouched() || name != "" && o.document == name {
+			part.Objects = append(part.Objects, o)
+		}
+	}
+	return part
+}
+
+// named gives the objects that have one of some names, whatever their kind.
+func (d *Document) named(names []string) *Document {
+	wanted := map[string]bool{}
+	for _, name := range names {
+		wanted[name] = true
+	}
+	return &Document{Name: d.Name, Objects: slices.DeleteFunc(slices.Clone(d.Objects), func(o *Object) bool { return !wanted[o.Name] })}
+}
+
+// withoutImplied leaves out the queues that a document need not name: a processor's own, with
+// nothing unusual.
+func (d *Document) withoutImplied() *Document {
+	implied := map[string]bool{}
+	for _, o := range d.Objects {
+		if o.Kind == messages.Kind_KIND_SOCKET && o.Values["queue"] == o.Values["processor"] {
+			implied[o.Values["queue"]] = true
+		}
+	}
+	rest := &Document{Name: d.Name, Remove: d.Remove}
+	for _, o := range d.Objects {
+		if o.Kind != messages.Kind_KIND_QUEUE || !implied[o.Name] || len(said(o)) > 0 {
+			rest.Objects = append(rest.Objects, o)
+		}
+	}
+	return rest
+}
+
+// untouched says of what a network has by itself that nobody has changed it.
+func (o *Object) untouched() bool {
+	if removable(o.Kind) && (o.Kind != messages.Kind_KIND_SCHEDULER || o.Name != model.DefaultScheduler) {
+		return false
+	}
+	for _, w := range sectionOf(o.Kind).words {
+		if o.get(w) != o.usual(w) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,304 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	composing    = "compose"
+	maxReads     = 4 // repositories that are read at the same time
+	maxQuestions = 16
+	maxEntry     = messages.MaxEntryBytes - 1<<10 // what the log adds has room
+)
+
+// plan is what a document would change, made ready for the log.
+type plan struct {
+	request  *messages.ComposeRequest
+	document *Document
+	changes  []*Change
+	reads    map[Reference]*messages.Processor // what is read in repositories, by change
+	entry    *messages.ApplyChanges
+	warnings []string
+	accounts bool // whoever asks may read users and roles
+}
+
+func (p *plan) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(p.warnings, text) {
+		p.warnings = append(p.warnings, text)
+	}
+}
+
+// prepare compares a document with what there is. What it needs of repositories is read
+// meanwhile, and then it is compared anew: the last look is one state, on which the
+// changes are carried out to see that nothing refuses them.
+func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner string) (*plan, error) {
+	wanted, err := Read(m.Text)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range wanted.Objects {
+		if address := o.Values[gitrepo]; o.Kind == messages.Kind_KIND_PROCESSOR && address != "" {
+			if o.Values[gitrepo], err = s.network.SealAddress(ctx, address); err != nil {
+				return nil, err
+			}
+		}
+	}
+	found := map[string]*code{}
+	for {
+		p := &plan{request: m, document: wanted, accounts: s.network.SeesAccounts(ctx)}
+		var lacking []*messages.Processor
+		err := s.network.Latest(ctx, func(view kv.View, applied uint64) (err error) {
+			lacking, err = s.compare(p, view, applied, owner, found)
+			return err
+		})
+		if err != nil || len(lacking) == 0 {
+			return p, err
+		}
+		if err := s.read(ctx, lacking, found); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// compare fills in a plan, or says which code has to be read before.
+func (s *Service) compare(p *plan, view kv.View, applied uint64, owner string, found map[string]*code) (lacking []*messages.Processor, err error) {
+	now, wanted := Describe(view), &Document{Name: p.document.Name, Remove: p.document.Remove}
+	if !p.accounts {
+		now = now.withoutAccounts()
+	}
+	for _, o := range p.document.Objects { // Diff names what has no name
+		wanted.Objects = append(wanted.Objects, &Object{Reference: o.Reference, Values: o.Values})
+	}
+	if p.changes, err = Diff(now, wanted, p.request.Prune); err != nil {
+		return nil, err
+	}
+	if p.request.Update {
+		p.changes = inOrder(append(p.changes, branches(now, wanted, p.changes)...))
+	}
+	p.reads, p.entry = map[Reference]*messages.Processor{}, &messages.ApplyChanges{}
+	var going []*messages.ModelChange // behind what leads away from it
+	for _, c := range slices.Clone(p.changes) {
+		if c.Action == Left {
+			continue
+		}
+		if c.Action != Remove {
+			o, _, err := c.fresh()
+			if err != nil {
+				return nil, err
+			}
+			if err := s.network.CheckSchedule(composing, o); err != nil {
+				return nil, err
+			}
+			if code := c.reads(o); code != nil {
+				p.reads[c.Reference] = code
+				if found[keyOf(code)] == nil && code.BuiltinEcho {
+					found[keyOf(code)] = unasked(code, now.index(), wanted.index())
+				}
+				if found[keyOf(code)] == nil {
+					lacking = append(lacking, code)
+					continue
+				}
+				if !p.keep(c, found[keyOf(code)]) {
+					continue
+				}
+			}
+		}
+		if p.request.Quick {
+			continue
+		}
+		commands, err := c.commands(owner, p.document.Name, p.codeOf(c, found))
+		if err != nil {
+			return nil, err
+		}
+		for _, command := range commands {
+			if gone := command.GetDelete(); gone != nil {
+				gone.Force = p.request.Force
+			}
+		}
+		if c.Action == Remove && c.Kind != messages.Kind_KIND_PLUG {
+			going = append(going, commands...)
+			continue
+		}
+		p.entry.Changes = append(p.entry.Changes, commands...)
+		p.entry.Adds = p.entry.Adds || c.Action == Add
+	}
+	if p.request.Quick || len(lacking) > 0 {
+		if p.request.Quick {
+			lacking = nil
+		}
+		return lacking, nil
+	}
+	p.entry.Changes = slices.Concat(p.entry.Changes, follow(now, p.changes), going)
+	return nil, s.try(p, now, view, applied)
+}
+
+// branches are processors that stay as the document has them, and whose branch may have
+// moved on.
+func branches(now, wanted *Document, changes []*Change) (again []*Change) {
+	there := now.index()
+	for _, o := range wanted.Objects {
+		before := there[Reference{Kind: o.Kind, Name: o.Name}]
+		known := slices.ContainsFunc(changes, func(c *Change) bool { return c.Kind == o.Kind && c.Name == o.Name })
+		if o.Kind == messages.Kind_KIND_PROCESSOR && before != nil && !known && o.Values["builtin_echo"] != "true" {
+			branch, _ := sectionOf(o.Kind).find("branch")
+			again = append(again, &Change{Reference: o.Reference, Action: Alter, Before: before, After: o, Words: []word{branch}})
+		}
+	}
+	return again
+}
+
+// keep says whether reading a branch again has brought anything; else the change is none.
+func (p *plan) keep(c *Change, found *code) bool {
+	if c.Action != Alter || len(c.Words) != 1 || c.Words[0].name != "branch" || c.Before.get(c.Words[0]) != c.After.get(c.Words[0]) {
+		return true
+	}
+	if found.commit != c.Before.stored.GetProcessor().ResolvedCommit {
+		c.commit = found.commit
+		return true
+	}
+	p.changes = slices.DeleteFunc(p.changes, func(other *Change) bool { return other == c })
+	return false
+}
+
+func (p *plan) codeOf(c *Change, found map[string]*code) *code {
+	if code := p.reads[c.Reference]; code != nil {
+		return found[keyOf(code)]
+	}
+	return nil
+}
+
+// keyOf tells apart what is read in repositories.
+func keyOf(p *messages.Processor) string {
+	b, _ := proto.MarshalOptions{Deterministic: true}.Marshal(&messages.Processor{Gitrepo: p.Gitrepo, Branch: p.Branch, Commit: p.Commit, Gittag: p.Gittag,
+		Module: p.Module, Modulepath: p.Modulepath, Python: p.Python, Overrides: p.Overrides,
+		UseContainer: p.UseContainer, ContainerImage: p.ContainerImage, ContainerVersion: p.ContainerVersion})
+	return string(b)
+}
+
+// read looks at code in repositories.
+func (s *Service) read(ctx context.Context, lacking []*messages.Processor, found map[string]*code) error {
+	results := make([]*code, len(lacking))
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(maxReads)
+	for i, p := range lacking {
+		g.Go(func() error {
+			commit, functions, err := s.network.Inspect(ctx, p)
+			results[i] = &code{commit, functions}
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return err
+	}
+	for i, p := range lacking {
+		found[keyOf(p)] = results[i]
+	}
+	return nil
+}
+
+// try carries the changes out on a state that is thrown away, and looks at what came of
+// them.
+func (s *Service) try(p *plan, now *Document, view kv.View, applied uint64) error {
+	if len(p.entry.Changes) == 0 {
+		return nil
+	}
+	command, err := messages.NewCommand(p.entry)
+	if err != nil {
+		return err
+	}
+	if len(command.Body) > maxEntry {
+		return p.tooMuch(len(command.Body))
+	}
+	over := kv.NewOverlay(view)
+	result, err := model.Machine{Supports: messages.FeatureLevel}.Apply(over, applied+1, time.Now().UnixMicro(), command)
+	if err != nil {
+		return err
+	}
+	if err := result.Reply.GetError().Err(); err != nil {
+		return p.located(err)
+	}
+	p.addTaken(now, Describe(over))
+	s.look(p, over)
+	return nil
+}
+
+// addTaken tells of what goes along with others by force, such as plugs that somebody else
+// has made.
+func (p *plan) addTaken(now, after *Document) {
+	left, told := after.index(), map[Reference]bool{}
+	for _, c := range p.changes {
+		told[Reference{Kind: c.Kind, Name: c.Name}] = c.Action == Remove
+	}
+	for _, o := range now.Objects {
+		if key := (Reference{Kind: o.Kind, Name: o.Name}); left[key] == nil && !told[key] {
+			p.changes = append(p.changes, &Change{Reference: key, Action: Remove, Before: o})
+		}
+	}
+	p.changes = inOrder(p.changes)
+}
+
+// tooMuch says from where on a document is too much for one entry.
+func (p *plan) tooMuch(size int) error {
+	sum, last := 0, ""
+	for _, one := range p.entry.Changes {
+		if sum += proto.Size(one) + 4; sum > maxEntry {
+			break
+		}
+		if made := one.GetCreate().GetObject(); made != nil {
+			last = made.Kind.Word() + " " + made.Name
+		}
+	}
+	return messages.Errorf(messages.Exhausted, composing, p.document.Name, "its changes have %d KiB, and one step holds %d", size>>10, maxEntry>>10).
+		WithHint("put what comes behind %s into a document of its own, and apply that second", last)
+}
+
+// located adds to a refusal where in the document it comes from.
+func (p *plan) located(err error) error {
+	var e *messages.Error
+	if !asError(err, &e) {
+		return err
+	}
+	for _, c := range p.changes {
+		if c.Line > 0 && e.Subject == c.Name {
+			named := *e
+			named.Subject = fmt.Sprintf("%s (line %d)", e.Subject, c.Line)
+			return &named
+		}
+	}
+	return err
+}
+
+// held gives why changes would delete what holds calls.
+func (s *Service) held(ctx context.Context, changes []*Change) (refusals []error) {
+	going := map[string]bool{}
+	for _, c := range changes {
+		if c.Action == Remove && c.Kind == messages.Kind_KIND_SOCKET {
+			going[c.Name] = true
+		}
+	}
+	found := make([]error, len(changes))
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(maxQuestions)
+	for i, c := range changes {
+		socket := c.Kind == messages.Kind_KIND_SOCKET
+		if c.Action != Remove || !socket && !(c.Kind == messages.Kind_KIND_PLUG && !going[c.Before.Values["to"]]) {
+			continue
+		}
+		g.Go(func() error {
+			found[i] = s.network.RefuseHeld(ctx, "remove", c.Before.stored)
+			return nil
+		})
+	}
+	_ = g.Wait() // what they found is in found
+	return slices.DeleteFunc(found, func(err error) bool { return err == nil })
+}

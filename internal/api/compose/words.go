@@ -1,0 +1,198 @@
+package compose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/nearest"
+)
+
+// word is something that a document says of an object, and the field that keeps it.
+type word struct {
+	name   string
+	field  string // "queue.max_length", "requested_status"
+	form   form
+	usual  string // what holds when it is not said
+	none   string // says the same as nothing
+	stays  bool   // when it is not said, what is there stays; usual is for new objects
+	code   bool   // it says which code runs: the repository is read when it changes
+	fixed  bool   // it makes the object what it is, and never changes
+	secret bool   // it may hold credentials, which no document shows
+	grants bool   // it lists privileges
+}
+
+// section is a part of a document that lists the objects of a kind.
+type section struct {
+	name  string
+	kind  messages.Kind
+	words []word
+}
+
+// sections are in the order in which their objects refer to those before.
+var sections = []section{
+	{"retention", messages.Kind_KIND_NETWORK, keptWords("network")},
+	{"schedulers", messages.Kind_KIND_SCHEDULER, []word{{name: "strategy", field: "scheduler.strategy", form: asCapitals, usual: "BALANCED"}}},
+	{"queues", messages.Kind_KIND_QUEUE, append([]word{
+		{name: "type", field: "queue.qtype", usual: "direct"},
+		{name: "max_length", field: "queue.max_length", form: asNumber, usual: "0"},
+		{name: "max_length_bytes", field: "queue.max_length_bytes", form: asSize, usual: "0"},
+		{name: "message_ttl", field: "queue.message_ttl", form: asMillis, usual: "0"},
+		{name: "expires", field: "queue.expires", form: asMillis, usual: "0"},
+		{name: "auto_delete", field: "queue.auto_delete", form: asBoolean, usual: "false"},
+		{name: "durable", field: "queue.durable", form: asBoolean, usual: "true"},
+		{name: "reliable", field: "queue.reliable", form: asBoolean, usual: "true"},
+	}, keptWords("queue")...)},
+	{"processors", messages.Kind_KIND_PROCESSOR, []word{
+		{name: gitrepo, field: "processor.gitrepo", code: true, secret: true},
+		{name: "branch", field: "processor.branch", code: true},
+		{name: "gittag", field: "processor.gittag", code: true},
+		{name: "commit", field: "processor.commit", code: true},
+		{name: "module", field: "processor.module", code: true},
+		{name: "module_path", field: "processor.modulepath", code: true},
+		{name: "code", field: "processor.overrides", form: asOverrides, code: true},
+		{name: "mixins", field: "processor.overrides", form: asMixins, code: true},
+		{name: "requirements", field: "processor.requirements"},
+		{name: "python", field: "processor.python"},
+		{name: "secrets", field: "processor.secrets", form: asList},
+		{name: "secret_files", field: "processor.secret_files", form: asList},
+		{name: "privileges", field: "processor.privileges", form: asList, grants: true, stays: true},
+		{name: "concurrency", field: "processor.concurrency", form: asNumber, usual: "1"},
+		{name: "min", field: "processor.min_slots", form: asNumber, usual: "0"},
+		{name: "force_min", field: "processor.force_min", form: asBoolean, usual: "false"},
+		{name: "weight", field: "processor.weight", form: asNumber},
+		{name: "call_cpus", field: "processor.call_cpus", form: asCPUs, usual: "1"},
+		{name: "idle", field: "processor.idle", form: asMillis},
+		{name: "memory", field: "processor.memory", form: asSize, usual: "0"},
+		{name: "cputime", field: "processor.cputime", form: asMillis, usual: "0"},
+		{name: "max_calls", field: "processor.max_calls", form: asNumber, usual: "0"},
+		{name: "hostname", field: "processor.hostname", none: "localhost"},
+		{name: "needs", field: "processor.needs", form: asList},
+		{name: "scheduler", field: "processor.scheduler", none: model.DefaultScheduler},
+		{name: "strategy", field: "processor.strategy", form: asCapitals},
+		{name: "prefer", field: "processor.prefer"},
+		{name: "retries", field: "processor.retries", form: asNumber, usual: "0"},
+		{name: "retry_delay", field: "processor.retrydelay", form: asMillis, usual: "0"},
+		{name: "no_retry", field: "processor.no_retry", form: asList},
+		{name: "time_limit", field: "processor.timelimit", form: asMillis, usual: "0"},
+		{name: "rate_limit", field: "processor.ratelimit", none: "0"},
+		{name: "status", field: "requested_status", usual: "running", stays: true},
+		{name: "enabled", field: "enabled", form: asBoolean, usual: "true", stays: true},
+		{name: "beat", field: "processor.beat", form: asBoolean, usual: "false"},
+		{name: "cron", field: "processor.cron"},
+		{name: "description", field: "processor.description"},
+		{name: "icon", field: "processor.icon"},
+		{name: "endpoint", field: "processor.endpoint"},
+		{name: "api", field: "processor.hasapi", form: asBoolean, usual: "false"},
+		{name: "uistate", field: "processor.uistate"},
+		{name: "perworker", field: "processor.perworker", form: asBoolean, usual: "false"},
+		{name: "ignoreresult", field: "processor.ignoreresult", form: asBoolean, usual: "false"},
+		{name: "use_container", field: "processor.use_container", form: asBoolean, usual: "false", code: true},
+		{name: "container_image", field: "processor.container_image", code: true},
+		{name: "container_command", field: "processor.container_command"},
+		{name: "container_version", field: "processor.container_version", code: true},
+		{name: "detached", field: "processor.detached", form: asBoolean, usual: "false"},
+		{name: "builtin_echo", field: "processor.builtin_echo", form: asBoolean, usual: "false", fixed: true},
+	}},
+	{"sockets", messages.Kind_KIND_SOCKET, append([]word{
+		{name: "processor", field: "socket.processor", fixed: true},
+		{name: "function", field: "socket.function", fixed: true},
+		{name: "queue", field: "socket.queue"},
+		{name: "binding", field: "socket.binding"},
+		{name: "wait", field: "socket.wait", form: asBoolean, usual: "false"},
+		{name: "ordered", field: "socket.ordered", form: asBoolean, usual: "false"},
+		{name: "correlate", field: "socket.correlate", none: "auto"},
+		{name: "overflow", field: "socket.overflow"},
+		{name: "gate_timeout", field: "socket.gate_timeout", form: asMillis, usual: "0"},
+		{name: "retries", field: "socket.retries", form: asNumber},
+		{name: "retry_delay", field: "socket.retrydelay", form: asMillis},
+		{name: "no_retry", field: "socket.no_retry", form: asList},
+		{name: "time_limit", field: "socket.timelimit", form: asMillis},
+		{name: "rate_limit", field: "socket.ratelimit", none: "0"},
+		{name: "cron", field: "socket.cron"},
+		{name: "timezone", field: "socket.timezone"},
+		{name: "interval", field: "socket.interval", form: asSeconds, usual: "0"},
+		{name: "schedule_type", field: "socket.schedule_type"},
+		{name: "data", field: "socket.schedule_data", form: asJSON},
+		{name: "missed", field: "socket.missed"},
+		{name: "overlap", field: "socket.overlap"},
+		{name: "scheduled", field: "socket.scheduled", form: asBoolean},
+		{name: "paused", field: "socket.schedule_paused", form: asBoolean, usual: "false", stays: true},
+		{name: "description", field: "socket.description"},
+	}, keptWords("socket")...)},
+	{"plugs", messages.Kind_KIND_PLUG, []word{
+		{name: "from", field: "plug.source"},
+		{name: "to", field: "plug.target"},
+		{name: "argument", field: "plug.argument"},
+		{name: "type", field: "plug.type", form: asCapitals, usual: messages.ResultPlug},
+		{name: "queue", field: "plug.queue"},
+		{name: "description", field: "plug.description"},
+	}},
+	{"sinks", messages.Kind_KIND_SINK, []word{
+		{name: "to", field: "sink.to", form: asSink},
+		{name: "sockets", field: "sink.sockets", form: asList},
+		{name: "secret", field: "sink.secret"},
+		{name: "description", field: "sink.description"},
+	}},
+	{"roles", messages.Kind_KIND_ROLE, []word{{name: "privileges", field: "role.privileges", form: asList, grants: true}}},
+	{"users", messages.Kind_KIND_USER, []word{
+		{name: "email", field: "user.email"},
+		{name: "roles", field: "user.roles", form: asList},
+		{name: "privileges", field: "user.privileges", form: asList, grants: true},
+		{name: "revoked", field: "user.revoked", form: asList, grants: true, stays: true},
+		{name: "service", field: "user.service", form: asBoolean, usual: "false", fixed: true},
+		{name: "enabled", field: "enabled", form: asBoolean, usual: "true", stays: true},
+	}},
+}
+
+// gitrepo is the word that may hold credentials.
+const gitrepo = "gitrepo"
+
+// keptWords say how long ended calls are kept.
+func keptWords(spec string) []word {
+	return []word{
+		{name: "keep_age", field: spec + ".keep_age", form: asMillis, usual: "0"},
+		{name: "keep_calls", field: spec + ".keep_calls", form: asNumber, usual: "0"},
+		{name: "dead_age", field: spec + ".dead_age", form: asMillis, usual: "0"},
+		{name: "dead_calls", field: spec + ".dead_calls", form: asNumber, usual: "0"},
+	}
+}
+
+func sectionOf(kind messages.Kind) section {
+	return sections[slices.IndexFunc(sections, func(s section) bool { return s.kind == kind })]
+}
+
+// find gives the word that somebody wrote: flags of flowcli are written without a dash
+// between some words, and fields of the API without an underscore.
+func (s section) find(written string) (word, bool) {
+	at := slices.IndexFunc(s.words, func(w word) bool { return squeezed(w.name) == squeezed(written) })
+	if at < 0 {
+		return word{}, false
+	}
+	return s.words[at], true
+}
+
+var squeeze = strings.NewReplacer("_", "", "-", "")
+
+func squeezed(written string) string { return strings.ToLower(squeeze.Replace(written)) }
+
+// leads says that a word names what a socket leads to.
+func (w word) leads() bool {
+	return slices.Contains([]string{"socket.processor", "socket.function", "socket.queue"}, w.field)
+}
+
+func (s section) names() (names []string) {
+	for _, w := range s.words {
+		names = append(names, w.name)
+	}
+	return names
+}
+
+// instead says which of some words was probably meant, or else what there is.
+func instead(written string, words []string) string {
+	if meant := nearest.Name(written, slices.Clone(words)); meant != "" {
+		return "did you mean " + meant + "?"
+	}
+	return "there are: " + strings.Join(words, ", ")
+}

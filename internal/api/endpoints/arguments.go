@@ -1,0 +1,122 @@
+package endpoints
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/messages"
+)
+
+// arguments gives those of a request: its body, and its query.
+func (f function) arguments(w http.ResponseWriter, r *http.Request) (*messages.Arguments, error) {
+	if r.ContentLength > messages.MaxValue {
+		return nil, &http.MaxBytesError{Limit: messages.MaxValue}
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, messages.MaxValue))
+	if err != nil {
+		return nil, err
+	}
+	body = bytes.TrimPrefix(body, []byte("\uFEFF")) // as editors of Windows save it
+	if len(bytes.TrimSpace(body)) == 0 {
+		return f.encoded("query", r.URL.RawQuery)
+	}
+	arguments, err := f.inBody(r.Header.Get("Content-Type"), body)
+	if err != nil {
+		return nil, err
+	}
+	// Beside a body, the query fills parameters that are left: senders of webhooks add fields of their own to it.
+	query := r.URL.Query()
+	maps.DeleteFunc(query, func(name string, _ []string) bool {
+		p := f.parameter(name)
+		return p == nil || p.GetArgument().GetKind() != messages.ArgumentKind_KEYWORD_ONLY && slices.Index(f.parameters, p) < len(arguments.Positional)
+	})
+	for _, named := range arguments.Named {
+		query.Del(named.Name)
+	}
+	more, err := f.fields(query)
+	arguments.Named = append(arguments.Named, more.GetNamed()...)
+	return arguments, err
+}
+
+// inBody takes JSON under any content type: curl -d calls it a form, and fetch calls it text.
+func (f function) inBody(contentType string, body []byte) (*messages.Arguments, error) {
+	kind, parameters, _ := mime.ParseMediaType(contentType) // "" with an error
+	text := bytes.TrimSpace(body)
+	switch {
+	case kind == "multipart/form-data":
+		return f.multipart(body, parameters["boundary"])
+	case !utf8.Valid(body):
+		return nil, errors.New("the body is not text in UTF-8; send JSON or a form, uncompressed, and other bytes as base64")
+	case json.Valid(text):
+		return spread.Data(text)
+	case kind == "application/x-www-form-urlencoded" && text[0] != '{' && text[0] != '[':
+		return f.encoded("form", string(text))
+	case kind == "text/plain":
+		return messages.Only(quoted(string(body))), nil
+	}
+	return nil, fmt.Errorf("the body is not JSON: %w", json.Unmarshal(body, new(json.RawMessage)))
+}
+
+func (f function) encoded(what, text string) (*messages.Arguments, error) {
+	form, err := url.ParseQuery(text)
+	if err != nil {
+		return nil, fmt.Errorf("the %s cannot be read: %w; percent-encode its values, as curl --data-urlencode does", what, err)
+	}
+	return f.fields(form)
+}
+
+func (f function) multipart(body []byte, boundary string) (*messages.Arguments, error) {
+	form, err := multipart.NewReader(bytes.NewReader(body), boundary).ReadForm(int64(len(body)))
+	if err != nil {
+		return nil, fmt.Errorf("the form with boundary %q cannot be read: %w", boundary, err)
+	}
+	if len(form.File) > 0 {
+		return nil, errors.New("a function takes no files: send what it needs of them as a field")
+	}
+	return f.fields(form.Value)
+}
+
+// fields makes named arguments of a form, by the types of their parameters.
+func (f function) fields(form map[string][]string) (*messages.Arguments, error) {
+	arguments := &messages.Arguments{}
+	for _, name := range slices.Sorted(maps.Keys(form)) {
+		if !utf8.ValidString(name) || slices.ContainsFunc(form[name], func(text string) bool { return !utf8.ValidString(text) }) {
+			return nil, fmt.Errorf("the field %.60q is not in UTF-8; give the form the attribute accept-charset=utf-8", name)
+		}
+		if value := field(typesOf(f.parameter(name)), form[name]); value != nil {
+			arguments.Named = append(arguments.Named, &messages.NamedValue{Name: name, Value: value})
+		}
+	}
+	return arguments, nil
+}
+
+// field gives the value of a field, an array of one that comes again; nil: it was left empty, and is no string.
+func field(t types, texts []string) []byte {
+	elements, isArray := t.elements()
+	if len(texts) == 1 {
+		switch value := t.read(texts[0]); {
+		case t.allow(value):
+			return value
+		case texts[0] == "":
+			return nil
+		case !isArray:
+			return value
+		}
+	}
+	values := make([][]byte, len(texts))
+	for i, text := range texts {
+		values[i] = elements.read(text)
+	}
+	return fmt.Appendf(nil, "[%s]", bytes.Join(values, []byte(",")))
+}

@@ -1,0 +1,45 @@
+package endpoints
+
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// CheckPaths refuses paths at which processors would not be reached. changed has
+// processors by id as they are about to be; nil: deleted. A path that stays as it is passes.
+func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
+	taken, before := map[string]string{}, map[string]string{}
+	for _, o := range model.Endpoints(view) {
+		before[o.Id] = model.EndpointPath(o)
+		if now, changes := changed[o.Id]; !changes || model.EndpointPath(now) == before[o.Id] {
+			taken[before[o.Id]] = cmp.Or(taken[before[o.Id]], o.Name)
+		}
+	}
+	for id, o := range changed {
+		at := model.EndpointPath(o)
+		refusal := func(kind messages.KindError, reason string) error {
+			return messages.Errorf(kind, "serve processor", o.Name, "%s", reason).WithHint("choose another with --endpoint, like /shop/orders")
+		}
+		switch {
+		case at == "" || at == before[id]:
+			continue
+		case at != path.Clean(at) || strings.ContainsAny(at, "?#"):
+			return refusal(messages.Invalid, o.GetProcessor().GetEndpoint()+" is not a plain path")
+		case nodesOwn(at):
+			return refusal(messages.Invalid, "the path "+at+" is the node's own")
+		case taken[at] != "":
+			return refusal(messages.Conflict, "processor "+taken[at]+" has the path "+at+" already")
+		}
+		taken[at] = o.Name
+	}
+	return nil
+}
+
+func nodesOwn(at string) bool {
+	return strings.HasPrefix(at+"/", "/ui/") || strings.HasPrefix(at, "/flow.v1.")
+}

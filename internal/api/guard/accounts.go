@@ -1,0 +1,179 @@
+package guard
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/nearest"
+)
+
+const (
+	passwordField = "user.password"
+	hashField     = "user.password_hash"
+)
+
+// prepare makes of a request what may go into a log: hashes in the place of passwords, secrets that are
+// encrypted, and rights as they are kept. Nobody gives more than they have.
+func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
+	var object *messages.Object
+	var fields []string
+	op, name := "add", ""
+	switch m := m.(type) {
+	case *messages.CreateRequest:
+		object, name = m.Object, m.Object.GetName()
+		if object.GetToken() != nil {
+			return messages.Errorf(messages.Invalid, op, "token "+name, "a token is made by Access/AddToken").WithHint("flowcli token add")
+		}
+	case *messages.UpdateRequest:
+		object, fields, op, name = m.Object, m.Fields, "update", m.Name
+		if m.Object.GetUser() != nil && slices.Contains(m.Fields, hashField) {
+			return messages.Errorf(messages.Invalid, op, "user "+name, "%s cannot be set", hashField).WithHint("set %s", passwordField)
+		}
+		for i, field := range m.Fields {
+			if field == passwordField {
+				m.Fields[i] = hashField
+			}
+		}
+	}
+	if s := object.GetSecret(); s != nil {
+		return g.sealSecret(ctx, op, name, s, fields)
+	}
+	for _, r := range object.GetNetwork().GetRepositories() {
+		if refusal := model.CheckRepository(r); refusal != nil {
+			return refusal
+		}
+	}
+	if object.GetNetwork().GetAccess() == model.Closed && slices.Contains(fields, "network.access") && !g.closed(g.now()) {
+		return g.PrepareClosing(ctx)
+	}
+	if p := object.GetProcessor(); p != nil {
+		if err := cmp.Or(normal(op, name, p.Privileges), g.knowsAccounts(ctx, p)); err != nil {
+			return err
+		}
+		address, err := g.SealAddress(ctx, p.Gitrepo)
+		if err != nil {
+			return err
+		}
+		p.Gitrepo = address
+	}
+	if p := object.GetProcessor(); p.GetPassword() != "" {
+		return g.logins.hash(ctx, func() { p.Password = keptPassword(p.Password) })
+	}
+	user, role := object.GetUser(), object.GetRole()
+	if user == nil && role == nil {
+		return nil
+	}
+	if user.GetInherits() && op == "add" && g.restricted(ctx) != nil {
+		return messages.Errorf(messages.Denied, op, "user "+name, "only admins add a user who owns what was there before").WithHint("leave inherits out")
+	}
+	for _, texts := range [][]string{user.GetPrivileges(), user.GetRevoked(), role.GetPrivileges()} {
+		if err := normal(op, name, texts); err != nil {
+			return err
+		}
+	}
+	if err := g.gives(ctx, op, name, object, fields); err != nil || user == nil {
+		return err
+	}
+	password := user.Password
+	user.Password, user.PasswordHash = "", nil
+	if password == "" {
+		return nil
+	}
+	if user.Service {
+		return messages.Errorf(messages.Invalid, op, "user "+name, "a service has tokens, and no password")
+	}
+	var err error
+	if full := g.logins.hash(ctx, func() { user.PasswordHash, err = hashPassword(password) }); full != nil {
+		return full
+	}
+	return err
+}
+
+// normal puts privileges into the form in which they are kept.
+func normal(op, name string, texts []string) error {
+	for i, text := range texts {
+		grant, err := access.ParseGrant(text)
+		if err != nil {
+			refusal := messages.Errorf(messages.Invalid, op, name, "%v", err)
+			var all []string
+			for _, r := range access.Rights() {
+				all = append(all, string(r))
+			}
+			word, _, _ := strings.Cut(strings.TrimSpace(text), " ")
+			if near := nearest.Name(strings.ToUpper(word), all); near != "" {
+				return refusal.WithHint("did you mean %s?", near)
+			}
+			return refusal.WithHint("the rights are %s", strings.Join(all, ", "))
+		}
+		texts[i] = grant.String()
+	}
+	return nil
+}
+
+// gives refuses who would give more than they have: by a privilege or a role, by taking back that
+// something was revoked, or by a password, whose owner acts for the user.
+func (g *Guard) gives(ctx context.Context, op, name string, object *messages.Object, fields []string) error {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil
+	}
+	var given []access.Grant
+	own := false
+	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		roles := map[string]*messages.Role{}
+		for _, o := range model.ReadAccess(view).Roles {
+			roles[o.Name] = o.GetRole()
+		}
+		grantsOf := func(o *messages.Object) []access.Grant {
+			return append(access.GrantsOf(o.GetUser(), roles), access.Grants(o.GetRole().GetPrivileges())...)
+		}
+		given = grantsOf(object)
+		kind := messages.Kind_KIND_USER
+		if object.GetRole() != nil {
+			kind = messages.Kind_KIND_ROLE
+		}
+		old, ok := model.Get(view, kind, name)
+		if !ok || op != "update" {
+			return nil
+		}
+		had := grantsOf(old)
+		given = without(given, had)
+		if slices.Contains(fields, "user.revoked") {
+			given = append(given, without(access.Grants(old.GetUser().GetRevoked()), access.Grants(object.GetUser().GetRevoked()))...)
+		}
+		if own = old.Name == who.Name && object.GetUser() != nil; !own && object.GetUser().GetPassword() != "" {
+			given = append(given, had...)
+		}
+		return nil
+	})
+	if own && len(who.Only) > 0 && object.GetUser().GetPassword() != "" {
+		return messages.Errorf(messages.Denied, op, "user "+name, "the token is good for less than the password would be").WithHint("log in first: flowcli login")
+	}
+	return cmp.Or(err, who.covers(op, name, given))
+}
+
+// covers refuses grants that somebody does not have themselves.
+func (who *identity) covers(op, name string, given []access.Grant) error {
+	for _, grant := range given {
+		if !who.Within(grant) {
+			return messages.Errorf(messages.Denied, op, name, "%s does not have %s, and gives nobody more than they have themselves", who.Name, grant).
+				WithHint("%s", who.giveHint(grant.Right, strings.Fields(grant.On)))
+		}
+	}
+	return nil
+}
+
+// without gives those of some grants that are not among others.
+func without(some, others []access.Grant) []access.Grant {
+	return slices.DeleteFunc(some, func(one access.Grant) bool {
+		return slices.ContainsFunc(others, func(other access.Grant) bool { return one.String() == other.String() })
+	})
+}

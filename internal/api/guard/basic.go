@@ -1,0 +1,104 @@
+package guard
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxRemembered bounds the processors whose password a node remembers.
+const maxRemembered = 10_000
+
+var wrongPassword = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "no processor has this name and this password").
+	WithHint("send curl -u PROCESSOR:PASSWORD, as set by `flowcli update processor PROCESSOR -p PASSWORD`; users show a token, from `flowcli login`")}
+
+// byPassword is the caller of a request with HTTP Basic. nil: it has none, or one that is not meant for this network.
+func (g *Guard) byPassword(r *http.Request) *caller {
+	name, password, ok := r.BasicAuth()
+	if !ok {
+		return nil
+	}
+	from := fmt.Sprintf("%s%.255s\x00%s", callerOf, name, hostOf(r.RemoteAddr))
+	if err := g.logins.mayTry(from, g.config.Now()); err != nil { // first, or guesses would be held against the memory at full speed
+		return &caller{refused: err}
+	}
+	o := g.processor(name)
+	if g.logins.remembers(o.GetProcessor().GetPassword(), password) {
+		return &caller{opened: o}
+	}
+	g.catchUp(r.Context()) // it may have been set just now, at another node
+	o = g.processor(name)
+	kept := o.GetProcessor().GetPassword()
+	if kept == "" && g.isFounder(r) {
+		return nil
+	}
+	if err := g.logins.hash(r.Context(), func() { ok = g.logins.remembers(kept, password) || g.logins.check(kept, password) }); err != nil {
+		return &caller{refused: err}
+	}
+	if g.logins.tried(from, ok, g.config.Now()); !ok {
+		return &caller{refused: wrongPassword}
+	}
+	return &caller{opened: o}
+}
+
+// asCaller is the account that a processor's password has opened, for as long as it has that password.
+func (g *Guard) asCaller(opened *messages.Object) (*identity, error) {
+	if g.processor(opened.Id).GetProcessor().GetPassword() != opened.GetProcessor().Password {
+		return nil, wrongPassword
+	}
+	return accountOf(callerOf, opened, access.RunTask), nil
+}
+
+// processor finds one by name or id; nil: there is none, or the model cannot be read.
+func (g *Guard) processor(name string) (o *messages.Object) {
+	_ = g.config.Model.View(context.Background(), func(view kv.View, _ uint64) error {
+		o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, name)
+		return nil
+	})
+	return o
+}
+
+// check says whether a password is the one that a processor keeps, and remembers a right one: a hash takes 0.1 s.
+func (l *logins) check(kept, password string) bool {
+	text, hashed := strings.CutPrefix(kept, model.HashedPassword)
+	hash, _ := base64.RawStdEncoding.DecodeString(text) // what cannot be read fits no password
+	ok := isPassword(password, append([]byte{argonForm}, hash...))
+	if !hashed && kept != "" { // an earlier release kept it in clear
+		ok = subtle.ConstantTimeCompare([]byte(kept), []byte(password)) == 1
+	}
+	if ok {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if len(l.right) >= maxRemembered {
+			clear(l.right)
+		}
+		l.right[kept] = sha256.Sum256([]byte(kept + password))
+	}
+	return ok
+}
+
+func (l *logins) remembers(kept, password string) bool {
+	sum := sha256.Sum256([]byte(kept + password))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.right[kept] == sum
+}
+
+// hostOf is an address without its port.
+func hostOf(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
+	}
+	return address
+}

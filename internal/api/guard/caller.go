@@ -1,0 +1,233 @@
+package guard
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// caller is who sent a request, as they showed it.
+type caller struct {
+	token   string           // flow_ID_SECRET; empty: known by a password, or by the operating system
+	local   bool             // with a worker's token: it comes from the user that the node runs as
+	from    *origin          // nil: the context of the request says it
+	opened  *messages.Object // the processor whose password they showed; nil: none
+	refused error            // why the password that they showed does not count
+
+	asked atomic.Pointer[asked]
+	found atomic.Pointer[found]
+}
+
+// found is who somebody was found to be, by a policy.
+type found struct {
+	by  *policy
+	who *identity
+}
+
+// asked is what an open stream was allowed for.
+type asked struct {
+	rule access.Rule
+	m    proto.Message
+}
+
+// identity is somebody that a caller was found to be.
+type identity struct {
+	access.User
+	since  int64            // microseconds since 1970, UTC: what was made earlier belongs to somebody else of that name
+	token  *messages.Object // nil: known in another way
+	bound  *binding         // nil: it is no account of a processor
+	worker *worker          // whose token it showed; nil: none
+}
+
+type callerKey struct{}
+
+// known says what somebody showed whose request a context is of; nil: nothing.
+func known(ctx context.Context) *caller {
+	c, _ := ctx.Value(callerKey{}).(*caller)
+	return c
+}
+
+// tokenPrefix begins each token, so that one in a log or a repository is noticed.
+const tokenPrefix = "flow_"
+
+// tokenOf gives the token that a request shows; "": none of this network's kind.
+func tokenOf(header http.Header) string {
+	scheme, token, _ := strings.Cut(header.Get("Authorization"), " ")
+	if token = strings.TrimSpace(token); strings.EqualFold(scheme, "Bearer") && strings.HasPrefix(token, tokenPrefix) {
+		return token
+	}
+	return ""
+}
+
+// IsToken says whether a text has the form of a token.
+func IsToken(text []byte) bool {
+	return bytes.HasPrefix(text, []byte(tokenPrefix)) && !bytes.ContainsFunc(text, func(r rune) bool {
+		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_' || r == '-')
+	})
+}
+
+// splitToken gives the name of a token, and what proves that somebody has it.
+func splitToken(token string) (name, secret string) {
+	name, secret, _ = strings.Cut(strings.TrimPrefix(token, tokenPrefix), "_")
+	return name, secret
+}
+
+// whoAreYou refuses a request without a token.
+var whoAreYou = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "this network is closed, and the request does not say who sends it").
+	WithHint("log in with `flowcli login`, or send a token: curl -H \"Authorization: Bearer $(flowcli token)\"")}
+
+func badToken(format string, args ...any) error {
+	return rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", format, args...).WithHint("get another with `flowcli login`")}
+}
+
+// identify finds out who a caller is by a policy.
+func (g *Guard) identify(p *policy, c *caller) (*identity, error) {
+	if c == nil {
+		return nil, whoAreYou
+	}
+	now := g.config.Now().UnixMicro()
+	f := c.found.Load()
+	if f == nil || f.by != p || ended(f.who.token, now) || f.who.worker != nil && f.who.worker.holders.Load() == 0 {
+		who, err := g.find(p, c, now)
+		if err != nil {
+			return nil, err
+		}
+		f = &found{p, who}
+		c.found.Store(f)
+	}
+	g.noteUse(f.who.token, now)
+	return f.who, nil
+}
+
+// founder is the user that the node runs as.
+func (g *Guard) founder() *identity {
+	return &identity{User: access.User{Name: g.config.Founder, Grants: []access.Grant{{Right: access.All}}}}
+}
+
+// find is identify without what a caller remembers.
+func (g *Guard) find(p *policy, c *caller, now int64) (*identity, error) {
+	name, secret := splitToken(c.token)
+	switch {
+	case c.refused != nil:
+		return nil, c.refused
+	case c.opened != nil:
+		return g.asCaller(c.opened)
+	case c.token == "":
+		return g.founder(), nil
+	case name == workerToken:
+		return g.asWorker(p, c)
+	}
+	sum := sha256.Sum256([]byte(secret))
+	o := p.tokens[name]
+	of := p.ids[o.GetToken().GetUser()]
+	switch {
+	case o == nil || subtle.ConstantTimeCompare(sum[:], o.GetToken().Hash) != 1:
+		return nil, badToken("the token %.20s… is not known here: it was revoked, or is of another network", name)
+	case of == nil || !of.object.Enabled:
+		return nil, badToken("the user of the token %s may not use the network", name)
+	case ended(o, now):
+		return nil, badToken("the token %s has ended %s", name, time.UnixMicro(o.GetToken().Ends).UTC().Format(time.DateTime))
+	case o.Created <= of.object.GetUser().NotBefore:
+		return nil, badToken("the token %s was revoked with all others of %s", name, of.Name)
+	}
+	who := of.identity()
+	who.token, who.Only = o, access.Grants(o.GetToken().Privileges)
+	return who, nil
+}
+
+// ended says whether a token has reached its end.
+func ended(token *messages.Object, now int64) bool {
+	ends := token.GetToken().GetEnds()
+	return ends > 0 && now >= ends
+}
+
+// Identify finds out who sends each request, and refuses who has to say so and does not.
+func (g *Guard) Identify(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		p := g.now()
+		token := tokenOf(r.Header)
+		if !g.closed(p) && token == "" {
+			g.noteRequest(r)
+			next.ServeHTTP(w, r)
+			return
+		}
+		g.serveKnown(next, w, r, p, token)
+	})
+}
+
+// serveKnown is apart from Identify, so that requests on open networks have no room for it on their stacks.
+func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Request, p *policy, token string) {
+	c := &caller{token: token}
+	switch name, _ := splitToken(token); {
+	case token == "":
+		if c = g.byPassword(r); c == nil && g.isFounder(r) {
+			c = &caller{}
+		}
+	case name == workerToken:
+		c.local = g.isFounder(r)
+	case p.tokens[name] == nil:
+		g.catchUp(r.Context()) // it may have been made just now, at another node
+		p = g.now()
+	}
+	if c != nil {
+		ctx, cancel := context.WithCancelCause(context.WithValue(r.Context(), callerKey{}, c))
+		defer cancel(nil)
+		watched := &watch{guard: g, caller: c, ctx: ctx, cancel: cancel}
+		watched.look(p)
+		defer watched.end()
+		r = r.WithContext(ctx)
+	}
+	r.Header = r.Header.Clone()
+	r.Header.Del(rpc.UserHeader)
+	who, unknown := g.identify(p, c)
+	if unknown == nil {
+		r.Header.Set(rpc.UserHeader, who.Name)
+	}
+	if rule, ok := access.Of(r.URL.Path); ok && strings.Count(r.URL.Path, "/") == 1 { // methods are asked for with their messages
+		if err := g.allow(r.Context(), p, rule, nil); err != nil {
+			refuse(w, g.refused(r.Context(), r.URL.Path, err))
+			return
+		}
+		if g.closed(p) && (unknown != nil || g.has(r.Context(), who, access.Need{Any: []access.Right{"READ_NODE"}}) != nil) {
+			r = r.WithContext(context.WithValue(r.Context(), strangerKey{}, true))
+		}
+	}
+	next.ServeHTTP(w, r)
+}
+
+type strangerKey struct{}
+
+// IsStranger says whether a request comes from somebody who may not read how the node is.
+func IsStranger(r *http.Request) bool { return r.Context().Value(strangerKey{}) != nil }
+
+// ForAdmins lets only those through who may do everything.
+func (g *Guard) ForAdmins(next http.Handler) http.Handler {
+	return g.Identify(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := g.Allow(r.Context(), access.Profiles, nil); err != nil {
+			refuse(w, err)
+			return
+		}
+		next.ServeHTTP(w, r)
+	}))
+}
+
+func refuse(w http.ResponseWriter, err error) {
+	status := http.StatusForbidden
+	if errors.As(err, new(rpc.Unauthenticated)) {
+		w.Header().Set("WWW-Authenticate", "Bearer")
+		status = http.StatusUnauthorized
+	}
+	http.Error(w, err.Error(), status)
+}

@@ -1,0 +1,55 @@
+package guard
+
+import (
+	"crypto/rand"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	codeLife = time.Minute
+	maxCodes = 1000 // that wait at a node
+)
+
+// codes stand for tokens on their way to a browser. An address stays in its history, so that no token may be part of one.
+type codes struct {
+	mu      sync.Mutex
+	waiting map[string]code
+}
+
+type code struct {
+	token *messages.Credential
+	ends  time.Time
+}
+
+// add gives a credential that has a code in the place of its token.
+func (c *codes) add(token *messages.Credential, now time.Time) (*messages.Credential, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.waiting == nil {
+		c.waiting = map[string]code{}
+	}
+	maps.DeleteFunc(c.waiting, func(_ string, one code) bool { return now.After(one.ends) })
+	if len(c.waiting) >= maxCodes {
+		return nil, messages.Errorf(messages.Exhausted, "add code", "", "%d others wait at this node", maxCodes).WithHint("try again in a minute")
+	}
+	text, ends := rand.Text(), now.Add(codeLife)
+	c.waiting[text] = code{token, ends}
+	return &messages.Credential{Token: text, Id: token.Id, User: token.User, Ends: ends.UnixMicro()}, nil
+}
+
+// take gives the token of a code, once.
+func (c *codes) take(text string, now time.Time) (*messages.Credential, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	one, ok := c.waiting[text]
+	delete(c.waiting, text)
+	if !ok || now.After(one.ends) {
+		return nil, rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "log in", "", "the code was used already, or is older than a minute").WithHint("`flowcli web` gives another")}
+	}
+	return one.token, nil
+}

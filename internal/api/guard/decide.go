@@ -1,0 +1,214 @@
+package guard
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// subject is what a right is asked for.
+type subject struct {
+	title     string   // for people: socket billing.pay
+	names     []string // its own, and that of the processor that it hangs on
+	owner     string
+	processor string // id of the one that it is a socket of, or a call of; empty: none
+	made      int64  // microseconds since 1970, UTC
+	there     bool
+	seen      bool // whoever asks may know that it is there
+	hangs     bool // of a call: whoever asks owns its socket
+
+	workflow bool // it is one: rights are asked for the sockets of its tree
+}
+
+// hasEach says why somebody may not have all that a request needs; nil: they may.
+func (g *Guard) hasEach(ctx context.Context, who *identity, needs []access.Need) error {
+	for _, need := range needs {
+		err := g.has(ctx, who, need)
+		if err == nil && need.Name != "" && slices.Equal(need.Any, []access.Right{access.EditProcessorCode}) {
+			err = g.allowCode(ctx, who, need)
+		}
+		if err == nil && len(need.Gives) > 0 {
+			err = who.covers("give rights", "", need.Gives)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// has says why somebody may not have what a request needs; nil: they may.
+func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error {
+	if need.Answers {
+		return g.answers(ctx, who, need)
+	}
+	rights := need.Any
+	if len(rights) == 0 {
+		rights = []access.Right{access.All}
+	}
+	for _, right := range rights {
+		if ok, _ := who.Has(right); ok {
+			return nil
+		}
+	}
+	if need.Own && need.Kind == messages.Kind_KIND_USER && need.Name == who.Name {
+		return nil
+	}
+	if need.Run != "" {
+		return g.joins(ctx, who, need.Run)
+	}
+	s, err := g.subjectOf(ctx, who, need)
+	if err != nil {
+		return err
+	}
+	if s.workflow {
+		return g.hasAll(ctx, who, need, s)
+	}
+	why := ""
+	for _, right := range rights {
+		ok, reason := who.may(right, s, need.Own)
+		if ok {
+			return nil
+		}
+		why = reason
+	}
+	return refusal(who, access.Need{Any: rights, Kind: need.Kind}, s, why)
+}
+
+// refusal is what somebody is told who lacks a right.
+func refusal(who *identity, need access.Need, s subject, why string) error {
+	right := need.Any[0]
+	if !s.seen && need.Kind != messages.Kind_KIND_USER && !strings.HasPrefix(string(right), "ADD_") && s.title != "" {
+		return messages.Errorf(messages.NotFound, "find", s.title, "there is none that you may see")
+	}
+	return messages.Errorf(messages.Denied, deedOf(right), s.title, "%s", why).
+		WithHint("%s", who.giveHint(right, s.names))
+}
+
+// may says whether somebody has a right on something, and why. own: its owner needs none.
+func (who *identity) may(right access.Right, s subject, own bool) (ok bool, why string) {
+	owns := own && s.owner == who.Name && s.made >= who.since && s.there || s.hangs
+	if owns && who.Lost(right, s.names...) == nil && !who.Narrowed(right, s.names...) {
+		return true, who.Name + " owns " + s.title
+	}
+	if ok, why := who.bound.allows(right, s, own); ok {
+		return true, why
+	}
+	return who.Has(right, s.names...)
+}
+
+// mayOn says whether somebody has one of some rights on an object, or owns it.
+func (who *identity) mayOn(view kv.View, o *messages.Object, rights ...access.Right) bool {
+	s := objectSubject(view, o)
+	return slices.ContainsFunc(rights, func(right access.Right) bool {
+		ok, _ := who.may(right, s, true)
+		return ok
+	})
+}
+
+func objectSubject(view kv.View, o *messages.Object) subject {
+	return subject{names: namesOf(view, o), owner: o.Owner, processor: o.GetSocket().GetProcessor(), made: o.Created, there: true}
+}
+
+// deedOf is what somebody wants to do who needs a right, in a word.
+func deedOf(right access.Right) string {
+	word, _, _ := strings.Cut(strings.ToLower(string(right)), "_")
+	switch word {
+	case "ls":
+		return "list"
+	case "view":
+		return "read"
+	case "edit":
+		return "update"
+	case "all", "db":
+		return "change"
+	}
+	return word
+}
+
+func onNames(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return " --on '" + names[0] + "'"
+}
+
+// subjectOf finds what a right is asked for.
+func (g *Guard) subjectOf(ctx context.Context, who *identity, need access.Need) (s subject, err error) {
+	if need.Call != "" {
+		return g.callOf(ctx, who, need.Call)
+	}
+	if need.Kind == messages.Kind_KIND_UNSPECIFIED {
+		return s, nil
+	}
+	s.title, s.names = need.Kind.Word()+" "+need.Name, []string{need.Name}
+	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if o, ok := model.Get(view, need.Kind, need.Name); ok {
+			title := s.title
+			s = objectSubject(view, o)
+			if s.title, s.seen = title, sees(view, who, o); s.seen {
+				s.title = need.Kind.Word() + " " + o.Name // it may have been asked for by its id
+			}
+		}
+		return nil
+	})
+	return s, err
+}
+
+func (g *Guard) callOf(ctx context.Context, who *identity, id string) (s subject, err error) {
+	s.title = "call " + id
+	c, err := g.config.Call(ctx, id)
+	switch {
+	case errors.Is(err, messages.NotFound):
+		return s, nil
+	case err != nil:
+		return s, err
+	}
+	s.names, s.owner, s.made, s.there = []string{c.Name}, c.Owner, c.Received, true
+	s.seen = s.owner == who.Name && s.made >= who.since
+	if c.Socket == messages.WorkflowSocket { // its name is whatever its sender likes, and no pattern is meant for its socket's
+		s.workflow, s.names = true, nil
+	}
+	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		// Another socket may have its name by now, and belong to somebody else.
+		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, c.Socket); ok && !s.workflow {
+			s.names, s.processor = namesOf(view, o), o.GetSocket().Processor
+			s.hangs = o.Owner == who.Name && o.Created >= who.since
+		}
+		return nil
+	})
+	if ok, _ := who.may("READ_SOCKET", s, false); ok || s.hangs {
+		s.seen = true
+	}
+	return s, err
+}
+
+// namesOf gives the names that a pattern is held against: an object's own, and that of the
+// processor that it hangs on.
+func namesOf(view kv.View, o *messages.Object) []string {
+	names := []string{o.Name}
+	if task, ok := model.Get(view, messages.Kind_KIND_TASK, o.GetArgument().GetTask()); ok {
+		return append(names, namesOf(view, task)...)
+	}
+	for _, id := range []string{o.GetSocket().GetProcessor(), o.GetTask().GetProcessor(), o.GetWorker().GetProcessor(), o.GetDeployment().GetProcessor()} {
+		if processor, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, id); id != "" && ok {
+			names = append(names, processor.Name)
+		}
+	}
+	return names
+}
+
+// sees says whether somebody may know that an object is there.
+func sees(view kv.View, who *identity, o *messages.Object) bool {
+	switch {
+	case o.Kind == messages.Kind_KIND_NETWORK, o.Owner == who.Name && o.Created >= who.since, o.Kind == messages.Kind_KIND_USER && o.Name == who.Name:
+		return true
+	}
+	return who.mayOn(view, o, access.ToSee(o.Kind)...)
+}

@@ -1,0 +1,63 @@
+package guard
+
+import (
+	"context"
+	"errors"
+
+	"connectrpc.com/connect"
+	"github.com/google/uuid"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// provenToken describes the tokens that were given for a proof of the network's secret.
+const provenToken = "flow-node token"
+
+// loginProven gives an admin's token to somebody who can read the network's secret, and could so be a node. The one that
+// they got this way before ends: it may be the one that was lost.
+func (s service) loginProven(ctx context.Context, m *messages.LoginRequest) (*connect.Response[messages.Credential], error) {
+	if s.config.Invites == nil || !s.config.Invites.Proves(s.config.Now(), m.User, m.Proof) {
+		return nil, rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "log in", "user "+m.User, "the proof is not of this network's secret, or is too old").
+			WithHint("run `flow-node token --data DIR` on the machine of a node")}
+	}
+	ctx = as(ctx, m.User)
+	u, err := s.addAdmin(ctx, m.User)
+	if err != nil {
+		return nil, err
+	}
+	if !u.object.Enabled || !u.identity().mayAll() {
+		return nil, messages.Errorf(messages.Conflict, "log in", "user "+m.User, "this user is no admin, or is disabled").WithHint("name an admin, or a new user, with --user")
+	}
+	for _, o := range s.now().tokens {
+		if t := o.GetToken(); t.User == u.object.Id && t.Description == provenToken {
+			if err := s.propose(ctx, &messages.Delete{Kind: o.Kind, Name: o.Id}); err != nil && !errors.Is(err, messages.NotFound) {
+				return nil, err
+			}
+		}
+	}
+	return s.made(ctx, u, &messages.AddTokenRequest{Description: provenToken})
+}
+
+// addAdmin gives the user of a name, and adds them as an admin if there is none.
+func (g *Guard) addAdmin(ctx context.Context, name string) (*user, error) {
+	if g.catchUp(ctx); g.now().users[name] == nil {
+		if err := g.addUser(ctx, name, &messages.User{Roles: []string{"admin"}}); err != nil {
+			return nil, err
+		}
+		g.catchUp(ctx)
+	}
+	if u := g.now().users[name]; u != nil {
+		return u, nil
+	}
+	return nil, messages.Errorf(messages.Unavailable, "add user", name, "this node has not heard of it yet").WithHint("try again in a moment")
+}
+
+// addUser adds a user without a password, unless somebody else has just added one of that name.
+func (g *Guard) addUser(ctx context.Context, name string, u *messages.User) error {
+	err := g.propose(ctx, &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_USER, Spec: &messages.Object_User{User: u}}})
+	if errors.Is(err, messages.Conflict) {
+		return nil
+	}
+	return err
+}

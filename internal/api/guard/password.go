@@ -1,0 +1,138 @@
+package guard
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/argon2"
+
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// How passwords are hashed: by what RFC 9106 and OWASP name for a server that has little memory
+// to spare. The first byte of a hash says which way it was made.
+const (
+	argonForm    = 1
+	argonPasses  = 2
+	argonKiB     = 19 << 10
+	argonThreads = 1
+	argonBytes   = 32
+	saltBytes    = 16
+
+	shortestPassword = 5
+	longestPassword  = 1024
+)
+
+// Bounds of what logins cost a node.
+const (
+	maxHashing     = 2  // at a time
+	maxHashWaiting = 64 // more are refused
+	freeFailures   = 5  // before somebody's next tries have to wait
+	longestWait    = time.Minute
+	maxFailures    = 10_000 // whose failures are remembered
+)
+
+// hashPassword makes what is kept of a password.
+func hashPassword(password string) ([]byte, error) {
+	if n := len(password); n < shortestPassword || n > longestPassword {
+		return nil, messages.Errorf(messages.Invalid, "set password", "", "it has %d bytes, and must have %d to %d", n, shortestPassword, longestPassword)
+	}
+	salt := make([]byte, saltBytes)
+	rand.Read(salt)
+	return append(append([]byte{argonForm}, salt...), argon(password, salt)...), nil
+}
+
+// keptPassword is what the log has of a processor's password, which may be of any length.
+func keptPassword(password string) string {
+	salt := make([]byte, saltBytes)
+	rand.Read(salt)
+	return model.HashedPassword + base64.RawStdEncoding.EncodeToString(append(salt, argon(password, salt)...))
+}
+
+func argon(password string, salt []byte) []byte {
+	return argon2.IDKey([]byte(password), salt, argonPasses, argonKiB, argonThreads, argonBytes)
+}
+
+// isPassword says whether a password is the one of a hash. It takes as long without a hash.
+func isPassword(password string, hash []byte) bool {
+	if len(hash) != 1+saltBytes+argonBytes || hash[0] != argonForm {
+		argon(password, make([]byte, saltBytes))
+		return false
+	}
+	return subtle.ConstantTimeCompare(argon(password, hash[1:1+saltBytes]), hash[1+saltBytes:]) == 1
+}
+
+// logins bounds what the hashing of passwords costs, and slows down who guesses.
+type logins struct {
+	waiting chan struct{}
+	hashing chan struct{}
+
+	mu     sync.Mutex
+	failed map[string]failures          // by user and address, so that nobody can lock out others
+	right  map[string][sha256.Size]byte // sums of processors' passwords that were right, by what the model keeps
+}
+
+type failures struct {
+	count int
+	until time.Time // the next try is refused before
+}
+
+func newLogins() *logins {
+	return &logins{waiting: make(chan struct{}, maxHashWaiting), hashing: make(chan struct{}, maxHashing), failed: map[string]failures{}, right: map[string][sha256.Size]byte{}}
+}
+
+// hash does something that hashes a password, when it is its turn.
+func (l *logins) hash(ctx context.Context, do func()) error {
+	select {
+	case l.waiting <- struct{}{}:
+		defer func() { <-l.waiting }()
+	default:
+		busy := messages.Errorf(messages.Exhausted, "check password", "", "%d others wait for it here already", maxHashWaiting)
+		busy.RetryAfter = time.Second
+		return busy
+	}
+	select {
+	case l.hashing <- struct{}{}:
+		defer func() { <-l.hashing }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	do()
+	return nil
+}
+
+// mayTry refuses who has failed too often just before.
+func (l *logins) mayTry(who string, now time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if wait := l.failed[who].until.Sub(now); wait > 0 {
+		refusal := messages.Errorf(messages.Exhausted, "log in", "", "%d wrong passwords: try again in %v", l.failed[who].count, wait.Round(time.Second))
+		refusal.RetryAfter = wait
+		return refusal
+	}
+	return nil
+}
+
+// tried notes how a login went.
+func (l *logins) tried(who string, ok bool, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if ok {
+		delete(l.failed, who)
+		return
+	}
+	if len(l.failed) >= maxFailures {
+		clear(l.failed)
+	}
+	f := l.failed[who]
+	if f.count++; f.count >= freeFailures {
+		f.until = now.Add(min(time.Second<<min(f.count-freeFailures, 10), longestWait))
+	}
+	l.failed[who] = f
+}

@@ -1,0 +1,149 @@
+package guard
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// policy is who may do what, as the model had it at some moment. It never changes: when the
+// model does, another takes its place.
+type policy struct {
+	founded bool // else this node does not know its network yet
+	closed  bool
+	version uint64
+	users   map[string]*user            // by name
+	ids     map[string]*user            // by id
+	tokens  map[string]*messages.Object // by name
+
+	current context.Context // ends when another policy takes its place
+	replace context.CancelFunc
+}
+
+// user is somebody with their rights.
+type user struct {
+	access.User
+	object *messages.Object
+}
+
+// identity is the user with all their rights.
+func (u *user) identity() *identity {
+	if u.object.GetUser().Inherits {
+		return &identity{User: u.User}
+	}
+	return &identity{User: u.User, since: u.object.Created}
+}
+
+// everybody may do everything, where nothing says who may what: that of the zero Guard.
+var everybody = compile(model.Access{}, 0)
+
+// reading is a policy, and the channel that is closed when the model has changed since.
+type reading struct {
+	*policy
+	changed <-chan struct{}
+}
+
+// now gives the policy that is in force.
+func (g *Guard) now() *policy {
+	if g.config.Model == nil {
+		return everybody
+	}
+	if r := g.latest.Load(); r != nil && !isClosed(r.changed) {
+		return r.policy
+	}
+	g.reading.Lock()
+	defer g.reading.Unlock()
+	r := g.latest.Load()
+	if r != nil && !isClosed(r.changed) {
+		return r.policy
+	}
+	fresh := &reading{changed: g.config.Model.Changed()} // before the view, so that no change falls between
+	_ = g.config.Model.View(context.Background(), func(view kv.View, _ uint64) error {
+		version := model.AccessVersion(view)
+		if r != nil && r.founded && r.version == version {
+			fresh.policy = r.policy
+			return nil
+		}
+		fresh.policy = g.compile(model.ReadAccess(view), version)
+		return nil
+	})
+	switch {
+	case fresh.policy == nil && r != nil: // the replica is closing
+		return r.policy
+	case fresh.policy == nil:
+		fresh.policy = g.compile(model.Access{}, 0)
+	}
+	g.latest.Store(fresh)
+	if r != nil && r.policy != fresh.policy {
+		r.replace()
+	}
+	return fresh.policy
+}
+
+// compile makes a policy of what the model says, and of what the node was told.
+func (g *Guard) compile(from model.Access, version uint64) *policy {
+	g.decides = g.decides || from.Closed
+	from.Closed = from.Closed || !g.decides && g.config.Closed != nil && g.config.Closed()
+	return compile(from, version)
+}
+
+// unreadable is how long Follow leaves a model alone that cannot be read.
+const unreadable = time.Second
+
+// Follow reads the policy each time that the model changes, until ctx ends: those whose streams
+// are open may have lost their rights.
+func (g *Guard) Follow(ctx context.Context) {
+	if g == nil || g.config.Model == nil {
+		return
+	}
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	renewing.Go(func() { g.renewTokens(ctx) })
+	for last := (*reading)(nil); ; {
+		g.now()
+		r := g.latest.Load()
+		changed, again := r.changed, (<-chan time.Time)(nil)
+		if r == last {
+			changed, again = nil, time.After(unreadable)
+		}
+		last = r
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func compile(from model.Access, version uint64) *policy {
+	p := &policy{founded: from.Founded, closed: from.Closed, version: version, users: map[string]*user{}, ids: map[string]*user{}, tokens: map[string]*messages.Object{}}
+	p.current, p.replace = context.WithCancel(context.Background())
+	roles := map[string]*messages.Role{}
+	for _, o := range from.Roles {
+		roles[o.Name] = o.GetRole()
+	}
+	for _, o := range from.Users {
+		u := &user{object: o, User: access.User{Name: o.Name, Roles: o.GetUser().GetRoles(),
+			Grants: access.GrantsOf(o.GetUser(), roles), Revoked: access.Grants(o.GetUser().GetRevoked())}}
+		p.users[o.Name], p.ids[o.Id] = u, u
+	}
+	for _, o := range from.Tokens {
+		p.tokens[o.Name] = o
+	}
+	return p
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

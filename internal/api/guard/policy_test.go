@@ -1,0 +1,39 @@
+package guard
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+)
+
+// closing is a model that could be read once.
+type closing struct{ looks int }
+
+func (c *closing) View(_ context.Context, read func(kv.View, uint64) error) error {
+	if c.looks++; c.looks > 100 {
+		panic("it is looked at again and again")
+	}
+	if c.looks > 1 {
+		return errors.New("it is closed")
+	}
+	return read(kv.NewMap(), 1)
+}
+
+func (c *closing) Changed() <-chan struct{} {
+	changed := make(chan struct{})
+	close(changed)
+	return changed
+}
+
+// TestWhatCannotBeReadIsLeftAlone for a while: a replica may be closed for long.
+func TestWhatCannotBeReadIsLeftAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		New(Config{Model: &closing{}}).Follow(ctx)
+	})
+}

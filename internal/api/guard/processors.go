@@ -1,0 +1,163 @@
+package guard
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// What the names of a processor's two accounts begin with. No user's name has a space, so that no user owns their calls.
+const (
+	functionsOf = "processor "
+	callerOf    = "caller of "
+)
+
+// binding is what an account of a processor may do without a grant.
+type binding struct {
+	processor string       // id
+	right     access.Right // that it has on the processor's sockets
+	runsAs    *identity    // it may run what this one may run; nil: nobody
+}
+
+// allows says whether the binding gives a right on something, and why.
+func (b *binding) allows(right access.Right, s subject, own bool) (ok bool, why string) {
+	switch {
+	case b == nil:
+	case right == b.right && s.processor == b.processor:
+		return true, "it is a socket of the same processor"
+	case right == access.RunTask && b.runsAs != nil:
+		return b.runsAs.may(right, s, own)
+	}
+	return false, ""
+}
+
+// accountOf is an account of a processor, with one right on its sockets.
+func accountOf(prefix string, o *messages.Object, right access.Right) *identity {
+	name := prefix + o.Name
+	if len(name) > rpc.MaxOwner {
+		name = prefix + o.Id
+	}
+	return &identity{User: access.User{Name: name}, since: o.Created, bound: &binding{processor: o.Id, right: right}}
+}
+
+// functions is the account of a processor's functions. They read the calls of their sockets, whose runs they go on with.
+func (p *policy) functions(view kv.View, o *messages.Object) *identity {
+	who := accountOf(functionsOf, o, "READ_SOCKET")
+	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 {
+		who.Grants = access.Grants(privileges)
+	} else {
+		who.bound.runsAs = p.account(view, o.Owner, o.Created)
+	}
+	return who
+}
+
+// asWorker finds out whose functions show a worker's token.
+func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
+	if w := g.workers.find(c.token); w != nil {
+		err = g.config.Model.View(context.Background(), func(view kv.View, _ uint64) error {
+			o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, w.processor)
+			if !ok {
+				return nil
+			}
+			// An admin's code that runs as the node's user is that user without the token, too: programs rely on it.
+			if who = p.functions(view, o); c.local && who.bound.runsAs != nil && !o.GetProcessor().Apart {
+				who = g.founder()
+			}
+			who.worker = w
+			return nil
+		})
+	}
+	if who == nil && err == nil {
+		err = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "the token is of a worker that has ended, or that runs on another node").
+			WithHint("a function's FLOW_TOKEN is good at its FLOW_API; other programs get a token from `flowcli token add`")}
+	}
+	return who, err
+}
+
+// giveHint says how somebody would get a right.
+func (who *identity) giveHint(right access.Right, names []string) string {
+	to := "-u " + who.Name
+	if processor, ok := strings.CutPrefix(who.Name, functionsOf); ok {
+		to = "-p " + processor
+	} else if who.bound != nil {
+		return "a processor's password runs its sockets and nothing else: use a token, from `flowcli login`"
+	}
+	return fmt.Sprintf("whoever may give rights can say: flowcli add privilege %s -n %s%s", to, right, onNames(names))
+}
+
+// allowCode refuses a change of a processor's code to somebody who lacks its secrets or its privileges: the new code
+// would have them.
+func (g *Guard) allowCode(ctx context.Context, who *identity, need access.Need) error {
+	return g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		o, _ := model.Get(view, need.Kind, need.Name)
+		if task := o.GetTask(); task != nil {
+			o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, task.Processor)
+		}
+		lacks := func(right access.Right, names []string, what string) error {
+			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "it has %s, and %s lacks %s for that", what, who.Name, right).
+				WithHint("%s", who.giveHint(right, names))
+		}
+		for _, name := range model.SecretsOf(view, o) {
+			if secret, found := model.Get(view, messages.Kind_KIND_SECRET, name); found && !who.mayOn(view, secret, access.ReadSecret) {
+				return lacks(access.ReadSecret, []string{name}, "the secret "+name)
+			}
+		}
+		for _, grant := range access.Grants(model.PrivilegesOf(view, o)) {
+			if !who.Within(grant) {
+				return lacks(grant.Right, strings.Fields(grant.On), "the privilege "+grant.String())
+			}
+		}
+		return nil
+	})
+}
+
+// LendsKeys says whether the node reads a repository with its own user's files and keys for whoever asks: for admins, and
+// for those who may see the code of a processor that comes from there already.
+func (g *Guard) LendsKeys(ctx context.Context, repository string) (ok bool) {
+	g.catchUp(ctx) // for the list of repositories, too, which the node reads next
+	who := g.restricted(ctx)
+	if who == nil {
+		return true
+	}
+	_ = g.config.Model.View(ctx, func(view kv.View, _ uint64) error { // a model that cannot be read allows nothing
+		ok = slices.ContainsFunc(model.Processors(view), func(o *messages.Object) bool {
+			return o.GetProcessor().Gitrepo == repository && !o.GetProcessor().BuiltinEcho && who.mayOn(view, o, access.ViewProcessorCode, access.EditProcessorCode)
+		})
+		return nil
+	})
+	return ok
+}
+
+// Shown gives what makes a copy of an object without the fields that whoever asks may not view.
+func (g *Guard) Shown(ctx context.Context) func(kv.View, *messages.Object) *messages.Object {
+	return g.restricted(ctx).shown
+}
+
+func (who *identity) shown(view kv.View, o *messages.Object) *messages.Object {
+	if who == nil || o.GetProcessor() == nil && o.GetTask() == nil {
+		return o
+	}
+	return access.Viewed(o, who.mayOn(view, o, access.ViewProcessorCode, access.EditProcessorCode), who.mayOn(view, o, access.ViewProcessorConfig, access.EditProcessorConfig))
+}
+
+// knowsAccounts refuses privileges and secret files while a node may be too old for them. The model cannot refuse them in a
+// new processor, which such a node takes.
+func (g *Guard) knowsAccounts(ctx context.Context, p *messages.Processor) error {
+	if len(p.GetPrivileges())+len(p.GetSecretFiles()) == 0 {
+		return nil
+	}
+	g.catchUp(ctx)
+	return g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if refusal := model.KnowsAccounts(view, "give a processor", "privileges or secret files"); refusal != nil {
+			return refusal
+		}
+		return nil
+	})
+}

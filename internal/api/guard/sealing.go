@@ -1,0 +1,80 @@
+package guard
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	valueField  = "secret.value"
+	sealedField = "secret.sealed"
+)
+
+// sealSecret puts a secret's value, encrypted, into the place of the one that people can read.
+func (g *Guard) sealSecret(ctx context.Context, op, name string, s *messages.Secret, fields []string) error {
+	s.Sealed = nil
+	if op == "update" {
+		if slices.Contains(fields, sealedField) {
+			return messages.Errorf(messages.Invalid, op, "secret "+name, "%s cannot be set", sealedField).WithHint("set %s", valueField)
+		}
+		at := slices.Index(fields, valueField)
+		if at < 0 {
+			return nil
+		}
+		fields[at] = sealedField
+		name = g.nameOf(ctx, messages.Kind_KIND_SECRET, name)
+	}
+	switch {
+	case s.Value == "":
+		return messages.Errorf(messages.Invalid, op, "secret "+name, "it has no value")
+	case len(s.Value) > messages.MaxSecret:
+		return messages.Errorf(messages.Exhausted, op, "secret "+name, "it has %d bytes, and %d are the most", len(s.Value), messages.MaxSecret)
+	}
+	if strings.Contains(s.Value, "\x00") {
+		return messages.Errorf(messages.Invalid, op, "secret "+name, "it holds a zero byte, which no variable can").WithHint("encode it, e.g. with base64")
+	}
+	if g.config.Seal == nil {
+		return messages.Errorf(messages.Unavailable, op, "secret "+name, "this node keeps no secrets")
+	}
+	var err error
+	s.Sealed, err = g.config.Seal(ctx, model.SecretPurpose(name), []byte(s.Value))
+	s.Value = ""
+	return err
+}
+
+// SealAddress encrypts the credentials in a repository's address, if it has any: it goes into logs.
+func (g *Guard) SealAddress(ctx context.Context, address string) (string, error) {
+	rest, credentials := model.Credentials(address)
+	if credentials == "" || g.config.Seal == nil {
+		return address, nil
+	}
+	level := uint32(0)
+	if err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error { level = model.FeatureLevel(view); return nil }); err != nil {
+		return "", err
+	}
+	if !model.SealsAddresses(level) {
+		return address, nil // a node of an earlier release would take what is sealed for a password
+	}
+	sealed, err := g.config.Seal(ctx, model.AddressPurpose(rest), []byte(credentials))
+	return model.WithSealed(rest, sealed), err
+}
+
+// nameOf gives the name of an object that may be called by its id.
+func (g *Guard) nameOf(ctx context.Context, kind messages.Kind, name string) string {
+	found := name
+	look := func(view kv.View, _ uint64) error {
+		if o, ok := model.Get(view, kind, name); ok {
+			found = o.Name
+		}
+		return nil
+	}
+	if _ = g.config.Model.View(ctx, look); found == name && g.config.Latest(ctx) == nil {
+		_ = g.config.Model.View(ctx, look) // it may have been added just now
+	}
+	return found
+}

@@ -1,0 +1,311 @@
+package guard
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/google/uuid"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// tokenLife is how long a token lasts after its last use, unless it was made for a fixed time.
+const tokenLife = 90 * 24 * time.Hour
+
+// Service serves flow.v1.Access.
+func (g *Guard) Service() messagesconnect.AccessHandler { return service{g} }
+
+type service struct{ *Guard }
+
+func (s service) Login(ctx context.Context, request *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error) {
+	response, err := s.login(ctx, request)
+	return response, s.refused(ctx, messagesconnect.AccessLoginProcedure, err)
+}
+
+func (s service) login(ctx context.Context, request *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error) {
+	m := request.Msg
+	if m.Code != "" {
+		return rpc.Respond(s.codes.take(m.Code, s.config.Now()))
+	}
+	if len(m.Proof) > 0 {
+		return s.loginProven(ctx, m)
+	}
+	if m.User == "" || m.Password == "" {
+		return nil, messages.Errorf(messages.Invalid, "log in", "", "it takes a name and a password")
+	}
+	host, _, _ := net.SplitHostPort(request.Peer().Addr)
+	from := m.User + "\x00" + host
+	if err := s.logins.mayTry(from, s.config.Now()); err != nil {
+		return nil, err
+	}
+	u := s.now().users[m.User]
+	if u == nil {
+		s.catchUp(ctx)
+		u = s.now().users[m.User]
+	}
+	var hash []byte // an unknown name takes as long as a known one
+	if u != nil {
+		hash = u.object.GetUser().GetPasswordHash()
+	}
+	ok := false
+	if err := s.logins.hash(ctx, func() { ok = isPassword(m.Password, hash) }); err != nil {
+		return nil, err
+	}
+	ok = ok && u.object.Enabled
+	s.logins.tried(from, ok, s.config.Now())
+	if !ok {
+		return nil, rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "log in", "user "+m.User, "the name or the password is wrong").
+			WithHint("somebody who may can set another: flowcli update user -n %s -p", m.User)}
+	}
+	return s.made(as(ctx, u.Name), u, &messages.AddTokenRequest{Description: m.Description, Lifetime: max(m.Lifetime, 0)})
+}
+
+func (s service) WhoAmI(ctx context.Context, _ *connect.Request[messages.WhoAmIRequest]) (*connect.Response[messages.Identity], error) {
+	p := s.now()
+	answer := &messages.Identity{Access: model.Open}
+	if s.closed(p) {
+		answer.Access = model.Closed
+	}
+	c := known(ctx)
+	if c == nil { // nobody has to say who they are
+		return connect.NewResponse(answer), nil
+	}
+	who, err := s.identify(p, c)
+	if err != nil {
+		return nil, err
+	}
+	answer.User, answer.Roles, answer.Local = who.Name, who.Roles, who.token == nil && who.bound == nil
+	if s.config.LoginAt != nil {
+		answer.LoginAt = s.config.LoginAt()
+	}
+	answer.Token, answer.Ends = who.token.GetName(), who.token.GetToken().GetEnds()
+	grants := who.Grants
+	if len(who.Only) > 0 {
+		grants = who.Only
+	}
+	for _, grant := range grants {
+		answer.Privileges = append(answer.Privileges, grant.String())
+	}
+	return connect.NewResponse(answer), nil
+}
+
+func (s service) Can(ctx context.Context, request *connect.Request[messages.CanRequest]) (*connect.Response[messages.CanResponse], error) {
+	m, p := request.Msg, s.now()
+	grant, err := access.ParseGrant(m.Right)
+	if err != nil {
+		texts := []string{m.Right}
+		return nil, normal("ask", "right", texts)
+	}
+	if !s.closed(p) && m.User == "" && known(ctx) == nil {
+		return connect.NewResponse(&messages.CanResponse{Allowed: true, Why: "the network is open: everybody may do everything"}), nil
+	}
+	var who *identity
+	if m.User == "" {
+		if who, err = s.identify(p, known(ctx)); err != nil {
+			return nil, err
+		}
+	} else if u := p.users[m.User]; u != nil {
+		who = u.identity()
+	} else {
+		return nil, messages.Errorf(messages.NotFound, "ask", "user "+m.User, "there is no such user").WithHint("flowcli ls users shows who there is")
+	}
+	var on subject
+	if m.On != "" {
+		if on, err = s.named(ctx, who, grant.Right, m.On); err != nil {
+			return nil, err
+		}
+	}
+	answer := &messages.CanResponse{}
+	answer.Allowed, answer.Why = who.may(grant.Right, on, true)
+	if event, ok := strings.CutPrefix(m.On, access.EventPrefix); ok && grant.Right == access.RunTask {
+		answer.Allowed, answer.Why = who.Answers(event)
+	}
+	if !answer.Allowed && who.Lost(grant.Right, on.names...) == nil && !who.Narrowed(grant.Right, on.names...) {
+		answer.Hint = who.giveHint(grant.Right, strings.Fields(m.On))
+	}
+	return connect.NewResponse(answer), nil
+}
+
+// named finds what somebody means who asks for a right on a name: there may be a socket and a
+// queue that are called so.
+func (s service) named(ctx context.Context, who *identity, right access.Right, name string) (subject, error) {
+	for _, n := range slices.Sorted(maps.Keys(messages.Kind_name)) {
+		kind := messages.Kind(n)
+		if !slices.Contains(access.ToSee(kind), right) {
+			continue
+		}
+		if on, err := s.subjectOf(ctx, who, access.Need{Kind: kind, Name: name}); on.there || err != nil {
+			return on, err
+		}
+	}
+	return subject{names: []string{name}}, nil
+}
+
+func (s service) AddToken(ctx context.Context, request *connect.Request[messages.AddTokenRequest]) (*connect.Response[messages.Credential], error) {
+	m, p := request.Msg, s.now()
+	name := m.User
+	who, err := s.identify(p, known(ctx))
+	switch {
+	case err != nil && (s.closed(p) || known(ctx) != nil):
+		return nil, err
+	case err == nil && who.bound != nil && (name == "" || name == who.Name):
+		return nil, messages.Errorf(messages.Denied, "add token", who.Name, "tokens are for users").WithHint("flowcli add user -n NAME --service")
+	case err == nil && name == "":
+		name = who.Name
+	case name == "":
+		return nil, messages.Errorf(messages.Invalid, "add token", "", "no user is named").WithHint("flowcli token add -u NAME")
+	}
+	u := p.users[name]
+	if u == nil {
+		s.catchUp(ctx)
+		u = s.now().users[name]
+	}
+	if u == nil && who != nil && who.token == nil && name == who.Name { // the node's own user wants one for elsewhere
+		if u, err = s.addAdmin(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	if u == nil {
+		return nil, messages.Errorf(messages.NotFound, "add token", "user "+name, "there is no such user").
+			WithHint("add one: flowcli add user -n %s --role admin", name)
+	}
+	if err := normal("add token", name, m.Privileges); err != nil {
+		return nil, err
+	}
+	if s.closed(p) && who != nil {
+		for _, grant := range u.Grants { // a token acts for its user
+			if who.Name != name && !who.Within(grant) {
+				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "%s does not have %s, which the token would give", who.Name, grant)
+			}
+		}
+		if who.Name == name && len(who.Only) > 0 && len(m.Privileges) == 0 {
+			m.Privileges = who.token.GetToken().Privileges
+		}
+		for _, grant := range access.Grants(m.Privileges) {
+			if len(who.Only) > 0 && !covered(who.Only, grant) {
+				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the token that asks is not good for %s itself", grant)
+			}
+		}
+	}
+	made, err := s.made(ctx, u, m)
+	if err == nil && m.Code {
+		return rpc.Respond(s.codes.add(made.Msg, s.config.Now()))
+	}
+	return made, err
+}
+
+// covered says whether one of some grants gives all that another does.
+func covered(by []access.Grant, grant access.Grant) bool {
+	return (&access.User{Grants: by}).Within(grant)
+}
+
+// made puts a new token into the model.
+func (s service) made(ctx context.Context, u *user, m *messages.AddTokenRequest) (*connect.Response[messages.Credential], error) {
+	name := strings.ToLower(rand.Text()[:12])
+	random := make([]byte, 32)
+	rand.Read(random)
+	secret := base64.RawURLEncoding.EncodeToString(random)
+	sum := sha256.Sum256([]byte(secret))
+	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description}
+	if m.Lifetime >= 0 {
+		life := time.Duration(m.Lifetime) * time.Millisecond
+		if life == 0 {
+			life, token.Sliding = tokenLife, s.level(ctx) >= messages.LevelAccounts
+		}
+		token.Ends = s.config.Now().Add(life).UnixMicro()
+	}
+	create := &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_TOKEN, Owner: u.Name, Spec: &messages.Object_Token{Token: token}}}
+	if err := s.propose(ctx, create); err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&messages.Credential{Token: tokenPrefix + name + "_" + secret, Id: name, User: u.Name, Ends: token.Ends}), nil
+}
+
+func (s service) RevokeTokens(ctx context.Context, request *connect.Request[messages.RevokeTokensRequest]) (*connect.Response[messages.RevokeTokensResponse], error) {
+	m, answer := request.Msg, &messages.RevokeTokensResponse{}
+	if (m.User == "") == (len(m.Ids) == 0) {
+		return nil, messages.Errorf(messages.Invalid, "revoke", "tokens", "name tokens, or a user all of whose tokens are to end")
+	}
+	ctx = context.WithoutCancel(ctx) // the request's own token may be among them; each step has its limit
+	s.catchUp(ctx)
+	if m.User != "" {
+		for name, o := range s.now().tokens {
+			if o.Owner == m.User {
+				answer.Revoked = append(answer.Revoked, name)
+			}
+		}
+		update := &messages.Update{Kind: messages.Kind_KIND_USER, Name: m.User, Fields: []string{"user.not_before"}, Object: &messages.Object{Spec: &messages.Object_User{User: &messages.User{}}}}
+		if err := s.propose(ctx, update); err != nil {
+			return nil, err
+		}
+		m.Ids = answer.Revoked
+		answer.Revoked = nil
+	}
+	for _, id := range m.Ids {
+		if err := s.propose(ctx, &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: id}); err != nil {
+			return nil, err
+		}
+		answer.Revoked = append(answer.Revoked, id)
+	}
+	if s.config.Nodes != nil {
+		answer.Unconfirmed = s.config.Nodes.Confirm(ctx)
+	}
+	return connect.NewResponse(answer), nil
+}
+
+func (g *Guard) propose(ctx context.Context, m proto.Message) error {
+	reply, err := g.config.Propose(ctx, m)
+	if err != nil {
+		return err
+	}
+	return reply.GetError().Err()
+}
+
+// inviteLife is how long an invite is good for that nobody gave another time.
+const inviteLife = time.Hour
+
+var noSecret = messages.Errorf(messages.Invalid, "invite", "node", "this network has no secret: a node joins it with --join HOST:PORT").
+	WithHint("a network that is founded with `node --access closed` has one")
+
+func (s service) Invite(_ context.Context, request *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error) {
+	if s.config.Invites == nil {
+		return nil, noSecret
+	}
+	life := time.Duration(request.Msg.Lifetime) * time.Millisecond
+	if life <= 0 {
+		life = inviteLife
+	}
+	ends := s.config.Now().Add(life)
+	return connect.NewResponse(&messages.Invitation{Invite: s.config.Invites.Invite(ends), Ends: ends.UnixMicro()}), nil
+}
+
+func (s service) Rotate(ctx context.Context, _ *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error) {
+	if s.config.Rotate == nil {
+		return nil, messages.Errorf(messages.Invalid, "rotate", "the network's secret", "it has none").WithHint("a closed network has one: docs/operations/security.md")
+	}
+	return rpc.Respond(s.config.Rotate(ctx))
+}
+
+func (s service) Join(_ context.Context, request *connect.Request[messages.JoinRequest]) (*connect.Response[messages.JoinResponse], error) {
+	if s.config.Invites == nil {
+		return nil, noSecret
+	}
+	secret, err := s.config.Invites.Admit(s.config.Now(), request.Msg.Ends, request.Msg.Proof)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&messages.JoinResponse{Secret: secret}), nil
+}

@@ -1,0 +1,194 @@
+package guard
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// restricted gives who sends a request, if there are things that they may not see; else nil.
+func (g *Guard) restricted(ctx context.Context) *identity {
+	p := g.now()
+	if !g.closed(p) {
+		return nil
+	}
+	who, err := g.identify(p, known(ctx))
+	if err != nil {
+		return &identity{User: access.User{Name: "nobody"}}
+	}
+	if who.mayAll() {
+		return nil
+	}
+	return who
+}
+
+// mayAll says whether somebody may do everything to everything.
+func (who *identity) mayAll() bool {
+	return len(who.Revoked)+len(who.Only) == 0 &&
+		slices.ContainsFunc(who.Grants, func(g access.Grant) bool { return g.On == "" && g.Right == access.All })
+}
+
+// Seen gives which objects a list has for whoever asks; nil: all.
+func (g *Guard) Seen(ctx context.Context, view kv.View) func(*messages.Object) bool {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil
+	}
+	return func(o *messages.Object) bool { return sees(view, who, o) }
+}
+
+// Sight gives which calls a list has for whoever asks; nil: all.
+func (g *Guard) Sight(ctx context.Context) (s *messages.Sight, err error) {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil, nil
+	}
+	return g.sightOf(ctx, who)
+}
+
+func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, err error) {
+	if all, _ := who.Has("READ_SOCKET"); all {
+		return nil, nil
+	}
+	s = &messages.Sight{Owner: who.Name, Since: who.since}
+	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		for after := ""; ; {
+			page, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{}, after, messages.MaxPageRows)
+			for _, o := range page {
+				if who.mayOn(view, o, "READ_SOCKET") {
+					s.Sockets = append(s.Sockets, o.Id)
+				}
+				after = o.Name
+			}
+			if len(page) < messages.MaxPageRows {
+				return nil
+			}
+		}
+	})
+	return s, err
+}
+
+// InSight says whether a call is one of those that somebody may see.
+func InSight(s *messages.Sight, c *messages.Call) bool {
+	return s == nil || c.Owner == s.Owner && c.Received >= s.Since || slices.Contains(s.Sockets, c.Socket)
+}
+
+// trim keeps from an answer what somebody may not see. Answers of methods that say by themselves
+// what is seen, with Seen and Sight, are whole.
+func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answer proto.Message) error {
+	rule, _ := access.Of(procedure)
+	socket := func(view kv.View, name string) bool {
+		o, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
+		return ok && sees(view, who, o)
+	}
+	return g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		switch m := answer.(type) {
+		case *messages.ObjectResponse:
+			m.Related = slices.DeleteFunc(m.Related, func(o *messages.Object) bool { return !sees(view, who, o) })
+			m.Object = who.shown(view, m.Object)
+			for _, some := range [][]*messages.Object{m.Related, m.Objects} {
+				for i, o := range some {
+					some[i] = who.shown(view, o)
+				}
+			}
+		case *messages.ListResponse, *messages.ListCallsResponse, *messages.FindCallsResponse, *messages.ListDeadResponse, *messages.Notice, *messages.SelectResponse:
+		case *messages.DeadSummary, *messages.ListFlowsResponse:
+		case *messages.ListSchedulesResponse:
+			m.Schedules = slices.DeleteFunc(m.Schedules, func(s *messages.ScheduleInfo) bool { return !socket(view, s.Socket) })
+		case *messages.TopologyResponse:
+			all := len(m.Sockets)
+			m.Sockets = slices.DeleteFunc(m.Sockets, func(s *messages.FlowSocket) bool { return !socket(view, s.Name) })
+			m.Plugs = slices.DeleteFunc(m.Plugs, func(p *messages.FlowPlug) bool { return !socket(view, p.Source) || !socket(view, p.Target) })
+			if len(m.Sockets) < all {
+				m.Total = int64(len(m.Sockets))
+			}
+		case *messages.NetworkInfo:
+			if ok, _ := who.Has("LS_NODES"); !ok {
+				m.Nodes, m.Groups, m.Unreachable, m.SeenBy = nil, nil, nil, ""
+			}
+		default:
+			if rule.Filtered() {
+				return messages.Errorf(messages.Denied, "call", procedure, "it tells of more than %s may see", who.Name)
+			}
+		}
+		return nil
+	})
+}
+
+// allowListen refuses to listen to a name that stands for nothing which somebody may read: they would wait for ever.
+func (g *Guard) allowListen(ctx context.Context, who *identity, name string) error {
+	if all, _ := who.Has("READ_SOCKET"); all || name == "" || name == "*" {
+		return nil
+	}
+	sight, err := g.sightOf(ctx, who)
+	if err != nil {
+		return err
+	}
+	return g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name); ok && sees(view, who, o) {
+			return nil // its lifecycle
+		}
+		for _, id := range sight.GetSockets() {
+			o, _ := model.Get(view, messages.Kind_KIND_SOCKET, id)
+			queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, o.GetSocket().GetQueue())
+			processor := codeOf(view, id)
+			room := queue.GetName() + "." + processor.GetName()
+			if slices.Contains([]string{id, o.GetName(), queue.GetId(), queue.GetName(), processor.GetId(), processor.GetName(), room}, name) {
+				return nil
+			}
+		}
+		return messages.Errorf(messages.NotFound, "listen", name, "there is nothing of this name whose calls you may read").WithHint("%s", who.giveHint("READ_SOCKET", []string{name}))
+	})
+}
+
+// AllowRepeated says why whoever sent a key again may not hear of the call that has it; nil: they may.
+func (g *Guard) AllowRepeated(ctx context.Context, id messages.CallID) error {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil
+	}
+	s, err := g.callOf(ctx, who, id.String())
+	if err != nil || !s.there || s.seen || g.has(ctx, who, access.Need{Any: []access.Right{"READ_SOCKET"}, Call: id.String()}) == nil {
+		return err
+	}
+	// The words of a partition for other content: they do not tell whether the content was guessed.
+	return messages.Errorf(messages.Conflict, "run", id.String(), "this key was used before, with other content").WithHint("send it with another key")
+}
+
+// hears says whether a notice is of something that somebody may read.
+func (g *Guard) hears(ctx context.Context, who *identity, m *messages.Notice) (ok bool) {
+	if m.Channel == "" { // of the stream itself
+		return true
+	}
+	_ = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if o, found := model.Get(view, messages.Kind_KIND_SOCKET, m.Socket); found {
+			ok = who.mayOn(view, o, "READ_SOCKET")
+		} else if o, found := model.Get(view, messages.Kind_KIND_PROCESSOR, m.Room); found { // its lifecycle
+			ok = sees(view, who, o)
+		}
+		return nil
+	})
+	return ok
+}
+
+// withoutNames takes from an error the names of what somebody may have meant, and not see.
+func withoutNames(err error) error {
+	var e *messages.Error
+	if !errors.As(err, &e) || !strings.HasPrefix(e.Hint, "did you mean") {
+		return err
+	}
+	fewer := *e
+	fewer.Hint = ""
+	return &fewer
+}
+
+// MayAll says whether whoever asks may do everything: an admin, or anybody on an open network.
+func (g *Guard) MayAll(ctx context.Context) bool { return g.restricted(ctx) == nil }

@@ -1,0 +1,85 @@
+package guard
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// hasAll says why somebody may not have what a request needs of a workflow; nil: they may. Whoever
+// may do it to the calls of all its sockets may do it to the workflow: all workflows of a network are
+// calls of one socket, on which nobody has a right who has it on some names only.
+func (g *Guard) hasAll(ctx context.Context, who *identity, need access.Need, s subject) error {
+	if need.Any[0] != access.RunTask {
+		for _, right := range need.Any {
+			if ok, _ := who.may(right, s, need.Own); ok {
+				return nil
+			}
+		}
+	}
+	document, err := g.config.Tree(ctx, need.Call)
+	if err != nil {
+		return err
+	}
+	rule, _ := access.Of("/flow.v1.Tasks/Run")
+	runs := rule.Needs(&messages.RunRequest{Workflow: document})
+	if len(runs) == 0 && !(s.owner == who.Name && s.made >= who.since) {
+		return refusal(who, need, s, "it runs no socket, and belongs to "+s.owner)
+	}
+	for _, run := range runs {
+		if err := g.hasOne(ctx, who, need, s, run.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasOne is hasAll for one socket of the tree.
+func (g *Guard) hasOne(ctx context.Context, who *identity, need access.Need, workflow subject, socket string) error {
+	one := workflow
+	one.names = []string{socket}
+	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, socket); ok {
+			one.names, one.hangs = namesOf(view, o), o.Owner == who.Name && o.Created >= who.since
+			one.processor = o.GetSocket().Processor
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	why := ""
+	for _, right := range need.Any {
+		ok, reason := who.may(right, one, need.Own)
+		if ok {
+			return nil
+		}
+		why = reason
+	}
+	return refusal(who, need, one, why)
+}
+
+// answers says why somebody may not answer an event of a workflow; nil: they may. Rights on the workflow's sockets do not
+// count: whoever may run or cancel its steps has not been asked to approve them.
+func (g *Guard) answers(ctx context.Context, who *identity, need access.Need) error {
+	ok, why := who.Answers(need.Event)
+	if ok {
+		return nil
+	}
+	s, err := g.callOf(ctx, who, need.Call)
+	if err != nil {
+		return err
+	}
+	s.names = []string{access.EventPrefix + need.Event}
+	owns := s.there && s.owner == who.Name && s.made >= who.since
+	if owns && who.Lost(access.RunTask, s.names...) == nil && !who.Narrowed(access.RunTask, s.names...) {
+		return nil
+	}
+	if !s.seen {
+		return refusal(who, need, s, why)
+	}
+	return messages.Errorf(messages.Denied, "answer", s.title, "%s", why).WithHint("%s", who.giveHint(access.RunTask, s.names))
+}

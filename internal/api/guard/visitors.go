@@ -1,0 +1,81 @@
+package guard
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+const (
+	visitorsKept = 7 * 24 * time.Hour
+	maxVisitors  = 1000        // that a node remembers
+	visitPause   = time.Minute // between two notes of one connection's single calls
+)
+
+// visitors are those who use an open network without a token, and would need one if it were closed.
+type visitors struct {
+	since time.Time
+
+	mu   sync.Mutex
+	last map[visitor]time.Time
+}
+
+type visitor struct{ address, user, method string }
+
+// noteRequest notes a request without a token on an open network.
+func (g *Guard) noteRequest(r *http.Request) {
+	path := r.URL.Path
+	if rule, _ := access.Of(path); g.config.Model != nil && !rule.Public() && !strings.HasPrefix(path, "/ui/") && !g.isFounder(r) {
+		g.visitors.note(visitor{hostOf(r.RemoteAddr), r.Header.Get(rpc.UserHeader), path}, g.config.Now())
+	}
+}
+
+// noteVisit is noteRequest for single calls.
+func (l *Lane) noteVisit(header http.Header) {
+	g := l.guard
+	if g.config.Model == nil || g.config.Founder != "" && l.origin.isOwn() {
+		return
+	}
+	if now := g.config.Now(); now.Sub(l.noted) >= visitPause {
+		l.noted = now
+		g.visitors.note(visitor{hostOf(l.origin.conn.RemoteAddr().String()), header.Get(rpc.UserHeader), messagesconnect.TasksRunProcedure}, now)
+	}
+}
+
+func (v *visitors) note(who visitor, now time.Time) {
+	if len(who.user) > rpc.MaxOwner || len(who.method) > messages.MaxName {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.last == nil {
+		v.last = map[visitor]time.Time{}
+	}
+	if v.last[who] = now; len(v.last) > maxVisitors { // the older half makes room
+		v.since = slices.SortedFunc(maps.Values(v.last), time.Time.Compare)[maxVisitors/2]
+		maps.DeleteFunc(v.last, func(_ visitor, last time.Time) bool { return !last.After(v.since) })
+	}
+}
+
+// Visitors tells who came to this node without a token, and since when it knows.
+func (g *Guard) Visitors() *messages.CheckClosingResponse {
+	v := &g.visitors
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	answer := &messages.CheckClosingResponse{Since: max(v.since.UnixMicro(), g.config.Now().Add(-visitorsKept).UnixMicro())}
+	for who, last := range v.last {
+		if last.UnixMicro() >= answer.Since {
+			answer.Visitors = append(answer.Visitors, &messages.Visitor{Address: who.address, User: strings.ToValidUTF8(who.user, "?"),
+				Method: strings.ToValidUTF8(strings.TrimPrefix(who.method, "/flow.v1."), "?"), Last: last.UnixMicro()})
+		}
+	}
+	return answer
+}

@@ -1,0 +1,269 @@
+// Package letters serves the methods about dead letters.
+package letters
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Service serves the methods about dead letters.
+type Service struct {
+	calls   *calls.Service
+	cluster backend.Cluster
+	reads   *backend.Reader
+	sockets *target.Cache
+	guard   *guard.Guard
+}
+
+// New makes the service, which api.New serves.
+func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, sockets *target.Cache, guard *guard.Guard) *Service {
+	return &Service{calls: calls, cluster: cluster, reads: reads, sockets: sockets, guard: guard}
+}
+
+// Whose gives a call, or the dead letter of that id: who has it may be asked of both.
+func (s *Service) Whose(ctx context.Context, text string) (*messages.Call, error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.calls.ParseID(bounded, "find", text)
+	if err != nil {
+		return nil, err
+	}
+	call, _, err := s.calls.Whole(bounded, &messages.CallQuery{Id: id.Bytes()}, nil)
+	if err == nil {
+		return call, nil
+	}
+	letter, missing := s.deadLetter(bounded, "find", text)
+	if missing != nil {
+		return nil, err
+	}
+	return letter.Call, nil
+}
+
+// Tree gives the document of a workflow. What begins as one of its own within another, as a member of
+// a map does, has that one's.
+func (s *Service) Tree(ctx context.Context, text string) (string, error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := s.calls.ParseID(bounded, "find", text)
+	for err == nil {
+		var call *messages.Call
+		if call, _, err = s.calls.Whole(bounded, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, nil); err != nil {
+			break
+		}
+		if given := call.GetArguments().GetPositional(); len(given) > 0 && string(given[0]) != "null" {
+			return string(given[0]), nil
+		}
+		around := cmp.Or(messages.CallIDFrom(call.Flowparent), messages.CallIDFrom(call.Parent))
+		if around.IsZero() {
+			return "", messages.Errorf(messages.NotFound, "find", "workflow "+text, "its tree is not kept any more")
+		}
+		id = around
+	}
+	return "", err
+}
+
+// GetDead gives a dead letter with the arguments that it is sent again with.
+func (s *Service) GetDead(ctx context.Context, request *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error) {
+	const op = "get"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	info, err := s.wholeLetter(bounded, op, request.Msg.Id)
+	return rpc.Respond(info, rpc.Annotate(ctx, err, op, "dead letter "+request.Msg.Id))
+}
+
+// wholeLetter is a letter as people see it, large arguments included.
+func (s *Service) wholeLetter(ctx context.Context, op, id string) (*messages.DeadInfo, error) {
+	letter, err := s.deadLetter(ctx, op, id)
+	if err != nil {
+		return nil, err
+	}
+	call, err := s.calls.Describe(ctx, letter.Call)
+	if err != nil {
+		return nil, err
+	}
+	return &messages.DeadInfo{Call: call, Died: letter.Died, Edited: letter.Edited, Message: letter.Message}, nil
+}
+
+// deadLetter reads a letter after all that was acknowledged before.
+func (s *Service) deadLetter(ctx context.Context, op, text string) (*messages.DeadLetter, error) {
+	id, err := s.calls.ParseID(ctx, op, text)
+	if err != nil {
+		return nil, err
+	}
+	index, err := s.cluster.ReadIndex(ctx, id.Partition())
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(id.Partition()), Index: index,
+		Query: &messages.QueryRequest_Dead{Dead: &messages.DeadQuery{Id: id.Bytes()}}})
+	if err != nil {
+		return nil, err
+	}
+	if found := response.GetDead().GetLetters(); len(found) == 1 {
+		return found[0], nil
+	}
+	return nil, messages.Errorf(messages.NotFound, op, "dead letter "+text, "there is none: it was sent again or dropped, or has never died").
+		WithHint("`flowcli ls dead` shows what there is")
+}
+
+// EditDead changes what a dead letter is sent again with. Its function must take
+// it, as it must take what is sent to it.
+func (s *Service) EditDead(ctx context.Context, request *connect.Request[messages.EditDeadRequest]) (*connect.Response[messages.DeadInfo], error) {
+	const op = "edit"
+	m := request.Msg
+	subject := "dead letter " + m.Id
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	letter, err := s.deadLetter(bounded, op, m.Id)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	edit, err := s.editOf(bounded, op, letter, m.Data)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	group := messages.CallIDFrom(edit.Id).Partition()
+	if err := s.cluster.Stow(bounded, group, messages.MaxInline, true, append(edit.Arguments.Places(), &edit.Value)); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	reply, _, err := s.cluster.Propose(bounded, group, edit)
+	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	info, err := s.wholeLetter(bounded, op, m.Id)
+	return rpc.Respond(info, rpc.Annotate(ctx, err, op, subject))
+}
+
+func (s *Service) editOf(ctx context.Context, op string, letter *messages.DeadLetter, data string) (*messages.EditDead, error) {
+	edit, subject := &messages.EditDead{Id: letter.Call.Id}, "dead letter "+calls.IDText(letter.Call.Id)
+	var err error
+	if letter.Message {
+		edit.Value, err = spread.Value([]byte(data))
+	} else {
+		edit.Arguments, err = spread.Data([]byte(data))
+	}
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("data is JSON text")
+	}
+	if letter.Message {
+		return edit, target.CheckSize(op, subject, messages.Only(edit.Value))
+	}
+	if to, err := s.sockets.Find(ctx, op, letter.Call.Socket); err == nil {
+		return edit, target.CheckArguments(op, to, edit.Arguments)
+	}
+	return edit, target.CheckSize(op, subject, edit.Arguments) // a socket that is gone says no more what it takes
+}
+
+// RedriveDead sends dead letters again, in each partition by one command, or says
+// what would become of them.
+func (s *Service) RedriveDead(ctx context.Context, request *connect.Request[messages.RedriveDeadRequest]) (*connect.Response[messages.RedriveDeadResponse], error) {
+	const op = "redrive"
+	owner, err := rpc.Owner(request.Msg.Owner, request.Header())
+	if err != nil {
+		return nil, err
+	}
+	response := &messages.RedriveDeadResponse{}
+	err = s.eachLetter(ctx, op, request.Msg.Ids, func(ctx context.Context, group messages.GroupID, ids [][]byte) (*messages.Replies, error) {
+		return s.withoutSkipping(ctx, op, group, ids, func(ids [][]byte) (*messages.Replies, error) {
+			command := &messages.RedriveDead{Ids: ids, Owner: owner}
+			if request.Msg.DryRun {
+				return s.wouldRedrive(ctx, group, command)
+			}
+			return s.proposed(ctx, group, command)
+		})
+	}, func(id string, reply *messages.Reply) {
+		response.Redriven = append(response.Redriven, &messages.Redriven{Id: id, Call: calls.IDText(reply.GetEnqueued().GetId()), Error: reply.GetError(), Duplicate: reply.GetEnqueued().GetDuplicate()})
+	})
+	return rpc.Respond(response, err)
+}
+
+// DropDead forgets dead letters, in each partition by one command.
+func (s *Service) DropDead(ctx context.Context, request *connect.Request[messages.DropDeadRequest]) (*connect.Response[messages.DropDeadResponse], error) {
+	response := &messages.DropDeadResponse{}
+	err := s.eachLetter(ctx, "drop", request.Msg.Ids, func(ctx context.Context, group messages.GroupID, ids [][]byte) (*messages.Replies, error) {
+		return s.proposed(ctx, group, &messages.DropDead{Ids: ids})
+	}, func(id string, reply *messages.Reply) {
+		if reply.GetError() == nil {
+			response.Dropped = append(response.Dropped, id)
+		}
+	})
+	return rpc.Respond(response, err)
+}
+
+// proposed gives the replies to a command about letters.
+func (s *Service) proposed(ctx context.Context, group messages.GroupID, command proto.Message) (*messages.Replies, error) {
+	reply, _, err := s.cluster.Propose(ctx, group, command)
+	return reply.GetReplies(), rpc.Refusal(reply, err)
+}
+
+// wouldRedrive gives what a command would be answered after all that was
+// acknowledged before.
+func (s *Service) wouldRedrive(ctx context.Context, group messages.GroupID, command *messages.RedriveDead) (*messages.Replies, error) {
+	index, err := s.cluster.ReadIndex(ctx, group)
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(group), Index: index, Query: &messages.QueryRequest_Redrive{Redrive: command}})
+	return response.GetRedriven(), err
+}
+
+// eachLetter asks each partition about its letters, and tells what was answered
+// to each, in the order in which they were named.
+func (s *Service) eachLetter(ctx context.Context, op string, texts []string, ask func(context.Context, messages.GroupID, [][]byte) (*messages.Replies, error), told func(id string, reply *messages.Reply)) error {
+	const subject = "dead letters"
+	if len(texts) == 0 || len(texts) > messages.MaxDead {
+		return messages.Errorf(messages.Invalid, op, subject, "%d are named, and it must be 1 to %d", len(texts), messages.MaxDead)
+	}
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	byGroup, order := map[messages.GroupID][][]byte{}, []messages.GroupID{}
+	for _, text := range texts {
+		id, err := s.calls.ParseID(bounded, op, text)
+		if err != nil {
+			return rpc.Annotate(ctx, err, op, subject)
+		}
+		if byGroup[id.Partition()] == nil {
+			order = append(order, id.Partition())
+		}
+		byGroup[id.Partition()] = append(byGroup[id.Partition()], id.Bytes())
+	}
+	replies := map[messages.GroupID][]*messages.Reply{}
+	for _, group := range order {
+		answered, err := ask(bounded, group, byGroup[group])
+		if err != nil {
+			return rpc.Annotate(ctx, err, op, subject)
+		}
+		replies[group] = answered.GetReplies()
+	}
+	for _, text := range texts {
+		id, _ := messages.ParseCallID(text)
+		next := replies[id.Partition()]
+		told(id.String(), next[0])
+		replies[id.Partition()] = next[1:]
+	}
+	return nil
+}
+
+func deadInfo(l *messages.DeadLetter) *messages.DeadInfo {
+	return &messages.DeadInfo{Call: calls.Info(l.Call), Died: l.Died, Edited: l.Edited, Message: l.Message, Place: l.Place}
+}
+
+// later says whether a letter comes before another in the list.
+func later(a, b *messages.DeadLetter) bool {
+	if a.Died != b.Died {
+		return a.Died > b.Died
+	}
+	return bytes.Compare(a.Call.Id, b.Call.Id) > 0
+}

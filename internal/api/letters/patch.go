@@ -1,0 +1,114 @@
+package letters
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+)
+
+// patchedAtOnce bounds the letters that are changed at the same time.
+const patchedAtOnce = 16
+
+// PatchDead changes named arguments of many letters. Each is changed by itself: one whose
+// function does not take it stays as it was. What is not named stays, to the last digit.
+func (s *Service) PatchDead(ctx context.Context, request *connect.Request[messages.PatchDeadRequest]) (*connect.Response[messages.PatchDeadResponse], error) {
+	const op, subject = "edit", "dead letters"
+	m := request.Msg
+	switch {
+	case len(m.Ids) == 0 || len(m.Ids) > messages.MaxDead:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%d are named, and it must be 1 to %d", len(m.Ids), messages.MaxDead)
+	case len(m.Set)+len(m.Unset) == 0:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "no argument is named that is to change")
+	}
+	set, err := spread.Named(m.Set, nil)
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("values are JSON: a text stands in quotes")
+	}
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	response := &messages.PatchDeadResponse{Patched: make([]*messages.PatchedDead, len(m.Ids))}
+	var working errgroup.Group
+	working.SetLimit(patchedAtOnce)
+	for i, id := range m.Ids {
+		working.Go(func() error {
+			response.Patched[i] = &messages.PatchedDead{Id: id}
+			if err := s.patch(bounded, op, id, set, m.Unset, m.DryRun); err != nil {
+				response.Patched[i].Error = rpc.InfoOf(bounded, rpc.Annotate(ctx, err, op, "dead letter "+id))
+			}
+			return nil
+		})
+	}
+	_ = working.Wait() // what went wrong is in the answer
+	return connect.NewResponse(response), nil
+}
+
+func (s *Service) patch(ctx context.Context, op, id string, set []*messages.NamedValue, unset []string, dry bool) error {
+	letter, err := s.deadLetter(ctx, op, id)
+	if err != nil {
+		return err
+	}
+	if letter.Message {
+		return messages.Errorf(messages.Invalid, op, "dead letter "+id, "it is a message, which has a value and no arguments").WithHint("edit it by itself")
+	}
+	to, err := s.sockets.Find(ctx, op, letter.Call.Socket)
+	if err != nil {
+		return err
+	}
+	edit := &messages.EditDead{Id: letter.Call.Id}
+	if edit.Arguments, err = patched(letter.Call.GetArguments(), to.ParameterNames(), set, unset); err != nil {
+		return messages.Errorf(messages.Invalid, op, "dead letter "+id, "%v", err)
+	}
+	if err := target.CheckArguments(op, to, edit.Arguments); err != nil || dry {
+		return err
+	}
+	group := messages.CallIDFrom(edit.Id).Partition()
+	if err := s.cluster.Stow(ctx, group, messages.MaxInline, true, edit.Arguments.Places()); err != nil {
+		return err
+	}
+	reply, _, err := s.cluster.Propose(ctx, group, edit)
+	return rpc.Refusal(reply, err)
+}
+
+// patched gives arguments with some changed where they stand, by their place or by name. Behind one
+// that is left out, the others are given by name.
+func patched(old *messages.Arguments, parameters []string, set []*messages.NamedValue, unset []string) (*messages.Arguments, error) {
+	named := map[string][]byte{}
+	for _, v := range old.GetNamed() {
+		named[v.Name] = v.Value
+	}
+	positional := slices.Clone(old.GetPositional())
+	known := parameters[:min(len(parameters), len(positional))]
+	if at := slices.IndexFunc(known, func(name string) bool { return slices.Contains(unset, name) }); at >= 0 {
+		if len(positional) > len(parameters) {
+			return nil, fmt.Errorf("%s cannot be left out: more arguments follow that have no names", known[at])
+		}
+		for i, name := range known[at:] {
+			named[name] = positional[at+i]
+		}
+		positional, known = positional[:at], known[:at]
+	}
+	for _, name := range unset {
+		delete(named, name)
+	}
+	for _, v := range set {
+		if at := slices.Index(known, v.Name); at >= 0 {
+			positional[at] = v.Value
+		} else {
+			named[v.Name] = v.Value
+		}
+	}
+	fresh := &messages.Arguments{Positional: positional}
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		fresh.Named = append(fresh.Named, &messages.NamedValue{Name: name, Value: named[name]})
+	}
+	return fresh, nil
+}

@@ -1,0 +1,83 @@
+package objects
+
+import (
+	"context"
+	"net/http"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// Composing is what changes of the model that are made together need: they are checked, and
+// carried out, as single ones are.
+type Composing struct{ *Service }
+
+// Latest reads a state that has all that was acknowledged before.
+func (c Composing) Latest(ctx context.Context, read func(view kv.View, applied uint64) error) error {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	return rpc.Annotate(ctx, c.reads.Latest(bounded, nil, read), "read", "the model")
+}
+
+// Change puts a command into the model's log, and waits a little for it to be in force.
+func (c Composing) Change(ctx context.Context, command proto.Message) (*messages.ObjectResponse, error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	response, err := c.change(bounded, command)
+	return response, rpc.Annotate(ctx, err, "compose", "")
+}
+
+// Inspect reads a processor's code where it lives, for whoever may ask for that alone.
+func (c Composing) Inspect(ctx context.Context, p *messages.Processor) (string, []*messages.Function, error) {
+	if err := c.guard.Allow(ctx, messagesconnect.ObjectsInspectProcedure, &messages.InspectRequest{Processor: p}); err != nil {
+		return "", nil, err
+	}
+	commit, functions, err := c.inspect(ctx, p)
+	return commit, functions, rpc.Annotate(ctx, err, "read code of", "module "+p.Module)
+}
+
+// Allow says why whoever asks may not make changes; nil: they may.
+func (c Composing) Allow(ctx context.Context, changes *messages.ApplyChanges) error {
+	if err := c.guard.AllowChanges(ctx, changes); err != nil {
+		return err
+	}
+	return c.guard.GivesTogether(ctx, changes)
+}
+
+// SeesAccounts says whether whoever asks may read all users and roles.
+func (c Composing) SeesAccounts(ctx context.Context) bool { return c.guard.SeesAccounts(ctx) }
+
+// RefuseHeld refuses to delete what holds calls.
+func (c Composing) RefuseHeld(ctx context.Context, op string, o *messages.Object) error {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	return rpc.Annotate(ctx, c.refuseNonEmpty(bounded, op, o), op, subjectOf(o.Kind, o.Name))
+}
+
+// CheckSchedule refuses a cron line or a zone that means nothing.
+func (c Composing) CheckSchedule(op string, o *messages.Object) error {
+	return checkSchedule(op, subjectOf(o.Kind, o.Name), o)
+}
+
+// Misfit says why the ticks of a socket's schedule would make no calls; empty: they do.
+func (c Composing) Misfit(view kv.View, socket *messages.Object) string {
+	if !socket.GetSocket().GetScheduled() {
+		return ""
+	}
+	return target.Misfit(view, socket.Id, target.Read(view, socket.Id).Schedule(socket.GetSocket().GetScheduleData()))
+}
+
+// SealAddress encrypts the credentials in a repository's address.
+func (c Composing) SealAddress(ctx context.Context, address string) (string, error) {
+	return c.guard.SealAddress(ctx, address)
+}
+
+// Owner is who owns what a request makes.
+func (c Composing) Owner(field string, header http.Header) (string, error) {
+	return rpc.Owner(field, header)
+}

@@ -1,0 +1,92 @@
+package objects
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/messages"
+)
+
+// askedAtOnce bounds the sockets whose partitions are asked at the same time.
+const askedAtOnce = 8
+
+// figures asks what waits at sockets, and why. waiting: only those where something does. A
+// socket whose partition gives no answer has no figures: that is not the same as none waiting.
+func (o *Service) figures(ctx context.Context, sockets []*messages.Object, waiting bool) []*messages.FlowSocket {
+	all := make([]*messages.FlowSocket, len(sockets))
+	var asked errgroup.Group
+	asked.SetLimit(askedAtOnce)
+	for i, socket := range sockets {
+		all[i] = &messages.FlowSocket{Id: socket.Id, Name: socket.Name}
+		asked.Go(func() error {
+			o.figuresOf(ctx, socket, all[i])
+			return nil
+		})
+	}
+	_ = asked.Wait() // none fails
+	if !waiting {
+		return all
+	}
+	return slices.DeleteFunc(all, func(s *messages.FlowSocket) bool { return s.Figures.GetQueued()+s.Figures.GetAtGate() == 0 })
+}
+
+// waitingSockets gives the ids of all sockets where something waits. known is false where a partition
+// does not tell: it gives no answer, or is kept by nodes of an earlier release.
+func (o *Service) waitingSockets(ctx context.Context) (ids []string, known bool) {
+	groups, err := o.reads.Partitions(ctx)
+	if err != nil {
+		return nil, false
+	}
+	for _, group := range groups {
+		response, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(group), Query: &messages.QueryRequest_Waiting{Waiting: &messages.WaitingQuery{}}})
+		if err != nil {
+			return nil, false
+		}
+		ids = append(ids, response.GetWaiting()...)
+	}
+	return ids, true
+}
+
+func (o *Service) figuresOf(ctx context.Context, socket *messages.Object, to *messages.FlowSocket) {
+	group := socket.GetSocket().GetPartition()
+	response, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: group, Query: &messages.QueryRequest_Stats{Stats: &messages.StatsQuery{Socket: socket.Id}}})
+	if err != nil {
+		return
+	}
+	stats := response.GetStats()
+	to.Figures = &messages.SocketFigures{Queued: stats.GetQueued(), Running: stats.GetRunning(), Ended: stats.GetEnded(), AtGate: stats.GetWaiting(),
+		QueuedBytes: stats.GetHeldBytes()}
+	if stats.GetWaiting() > 0 {
+		if gate, err := o.gateAt(ctx, socket, 0); err == nil {
+			for _, in := range gate.GetInputs() {
+				if len(in.Oldest) > 0 && to.Oldest == nil {
+					to.Oldest = o.whyWaits(ctx, group, in.Oldest[0].Id)
+				}
+				in.Oldest = nil
+				to.Inputs = append(to.Inputs, in)
+			}
+		}
+	}
+	if stats.GetQueued() > 0 {
+		page, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: group, Query: &messages.QueryRequest_List{
+			List: &messages.ListCallsRequest{Socket: socket.Id, States: []string{"queued"}, Ascend: true, Rows: 1}}})
+		if calls := page.GetPage().GetCalls(); err == nil && len(calls) > 0 {
+			to.Oldest = o.whyWaits(ctx, group, calls[0].Id)
+		}
+	}
+}
+
+// whyWaits explains a call as its partition knows it; nil: it is gone meanwhile.
+func (o *Service) whyWaits(ctx context.Context, group uint32, id []byte) *messages.Explanation {
+	response, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: group, Query: &messages.QueryRequest_Explain{Explain: &messages.ExplainQuery{Id: id}}})
+	why := response.GetExplanation()
+	if err != nil || why.GetCause() == calls.CauseEnded {
+		return nil
+	}
+	why.State = strings.ToLower(why.State)
+	return why
+}

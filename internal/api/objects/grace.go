@@ -1,0 +1,40 @@
+package objects
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// longestGrace is how long calls may run at most on a node that is to get no more work.
+const longestGrace = 7 * 24 * time.Hour
+
+// giveGrace tells a node that is to be disabled how long its calls may go on. Only the node
+// keeps that: after a restart it has none of them.
+func (o *Service) giveGrace(ctx context.Context, op string, m *messages.UpdateRequest) error {
+	if m.Grace == 0 {
+		return nil
+	}
+	subject := subjectOf(m.Kind, m.Name)
+	if m.Kind != messages.Kind_KIND_NODE || m.Object.Enabled || !slices.Contains(m.Fields, "enabled") {
+		return messages.Errorf(messages.Invalid, op, subject, "grace is for the calls of a node that is disabled")
+	}
+	if m.Grace < 0 || m.Grace > longestGrace.Milliseconds() {
+		return messages.Errorf(messages.Invalid, op, subject, "a grace of %d ms is not between 1 ms and a week", m.Grace)
+	}
+	node, err := o.find(ctx, op, m.Kind, m.Name)
+	if err != nil || node.Status != model.Up { // it runs nothing
+		return err
+	}
+	told, err := o.network.Slots(ctx, messages.NodeID(node.Id), time.Duration(m.Grace)*time.Millisecond)
+	if err != nil {
+		return err
+	}
+	if told.Until == 0 {
+		return messages.Errorf(messages.Conflict, op, subject, "its release gives running calls 10 s, and no other time").WithHint("ask without a time, or update the node first")
+	}
+	return nil
+}

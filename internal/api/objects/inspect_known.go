@@ -1,0 +1,33 @@
+package objects
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// known gives a processor that there is with the code of another commit or branch. Its repository's
+// address may hold a password, which nobody is shown: so it is named, and not sent.
+func (o *Service) known(ctx context.Context, name string, at *messages.Processor) (p *messages.Processor, err error) {
+	err = o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		object, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name)
+		if !ok {
+			return backend.NotFound(view, "inspect", messages.Kind_KIND_PROCESSOR, name)
+		}
+		p = proto.CloneOf(object.GetProcessor())
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.Commit, p.Gittag, p.ResolvedCommit, p.Overrides = messages.RepositoryCommit(at.GetCommit()), "", "", nil
+	if at.GetBranch() != "" {
+		p.Branch = at.Branch
+	}
+	return p, nil
+}

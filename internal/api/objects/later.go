@@ -1,0 +1,76 @@
+package objects
+
+import (
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// refuseLater refuses what some nodes of the network, or this one, are too old for. The model could not: nodes
+// of an earlier release take a new object with fields that they do not know, and all must do the same.
+func (o *Service) refuseLater(ctx context.Context, command proto.Message) error {
+	if messages.HasUnknown(command.ProtoReflect()) {
+		return messages.Errorf(messages.Invalid, "change", "the model", "this node, version %s, does not know all that is asked for", messages.Version).
+			WithHint("the program that asks is newer: start the nodes with its version, too")
+	}
+	needs, secrets := laterFields(command)
+	placing := adds(command, func(p *messages.Processor) bool { return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != "" })
+	forces := adds(command, (*messages.Processor).GetForceMin)
+	if !needs && !secrets && !placing && !forces {
+		return nil
+	}
+	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if forces {
+			if refusal := model.KnowsForcedMin(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		if placing {
+			if refusal := model.KnowsSchedulers(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		if secrets {
+			if refusal := model.KnowsSecrets(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		if needs {
+			if refusal := model.KnowsLabels(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		return nil
+	})
+}
+
+// laterFields says whether a command adds a processor that needs labels, or one that has secrets.
+func laterFields(command proto.Message) (needs, secrets bool) {
+	switch m := command.(type) {
+	case *messages.Create:
+		p := m.GetObject().GetProcessor()
+		return len(p.GetNeeds()) > 0, len(p.GetSecrets()) > 0
+	case *messages.ApplyChanges:
+		for _, one := range m.GetChanges() {
+			n, s := laterFields(one.GetCreate())
+			needs, secrets = needs || n, secrets || s
+		}
+	}
+	return needs, secrets
+}
+
+// adds says whether a command adds such a processor.
+func adds(command proto.Message, such func(*messages.Processor) bool) bool {
+	switch m := command.(type) {
+	case *messages.Create:
+		return such(m.GetObject().GetProcessor())
+	case *messages.ApplyChanges:
+		return slices.ContainsFunc(m.GetChanges(), func(one *messages.ModelChange) bool { return adds(one.GetCreate(), such) })
+	}
+	return false
+}

@@ -1,0 +1,209 @@
+// Package objects serves flow.v1.Objects: the objects of the model, their schedules, the code of their
+// functions, and how the flow stands between them.
+package objects
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/google/uuid"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// lookPatience is for code that is looked at, which may have to be fetched first.
+const lookPatience = 5 * time.Minute
+
+// Service serves flow.v1.Objects.
+type Service struct {
+	cluster backend.Cluster
+	reads   *backend.Reader
+	source  backend.Source
+	network backend.Network
+	acks    *outboxAcks
+	guard   *guard.Guard
+	saved   Workflows
+	earlier readings
+}
+
+// Workflows reads those that are saved in processors without code.
+type Workflows interface {
+	// Saved gives the functions that answer with them, and what stands for a commit.
+	Saved(ctx context.Context, p *messages.Processor) (commit string, functions []*messages.Function, err error)
+}
+
+// New makes the service, which api.New serves.
+func New(cluster backend.Cluster, reads *backend.Reader, source backend.Source, network backend.Network, guard *guard.Guard, saved Workflows) *Service {
+	return &Service{guard: guard, saved: saved, cluster: cluster, reads: reads, source: source, network: network, acks: newOutboxAcks(reads)}
+}
+
+func (o *Service) Create(ctx context.Context, request *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	object, op := request.Msg.Object, "add"
+	if object == nil {
+		return nil, messages.Errorf(messages.Invalid, op, "object", "no object is given")
+	}
+	owner, err := rpc.Owner(object.Owner, request.Header())
+	if err != nil {
+		return nil, err
+	}
+	object = proto.CloneOf(object)
+	object.Owner = owner
+	if object.Id, err = idFor(op, object); err != nil {
+		return nil, err
+	}
+	if err := checkSchedule(op, subjectOf(object.Kind, object.Name), object); err != nil {
+		return nil, err
+	}
+	if err := checkSinkAddress(op, subjectOf(object.Kind, object.Name), object); err != nil {
+		return nil, err
+	}
+	if s := object.GetSocket(); s.GetScheduled() || s.GetScheduleData() != "" {
+		if err := o.checkTickData(ctx, op, func(view kv.View) (*target.Socket, string) { return target.Future(view, object), s.GetScheduleData() }); err != nil {
+			return nil, err
+		}
+	}
+	create := &messages.Create{Object: object}
+	if processor := object.GetProcessor(); processor != nil && object.Kind == messages.Kind_KIND_PROCESSOR && (!processor.BuiltinEcho || len(processor.Overrides) > 0) {
+		if processor.ResolvedCommit, create.Functions, err = o.inspect(ctx, processor); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subjectOf(object.Kind, object.Name))
+		}
+	}
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	response, err := o.change(bounded, create)
+	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subjectOf(object.Kind, object.Name)))
+}
+
+func (o *Service) Delete(ctx context.Context, request *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	m, op := request.Msg, "delete"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	object, err := o.find(bounded, op, m.Kind, m.Name)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
+	}
+	if !m.Force {
+		if err := o.refuseNonEmpty(bounded, op, object); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
+		}
+	}
+	response, err := o.change(bounded, &messages.Delete{Kind: m.Kind, Name: object.Id, Force: m.Force})
+	if errors.Is(err, messages.NotFound) {
+		// It was there a moment ago: this command was carried out before, and
+		// its answer lost, or somebody else deleted it. It is gone, as asked.
+		response, err = &messages.ObjectResponse{Object: model.Redacted(object)}, nil
+	}
+	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name)))
+}
+
+func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error) {
+	p := request.Msg.Processor
+	if name := request.Msg.Of; name != "" {
+		var err error
+		if p, err = o.known(ctx, name, p); err != nil {
+			return nil, rpc.Annotate(ctx, err, "inspect", "processor "+name)
+		}
+	}
+	if p == nil {
+		return nil, messages.Errorf(messages.Invalid, "inspect", "", "no processor is given")
+	}
+	commit, functions, err := o.inspect(ctx, p)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, "inspect", "module "+p.Module)
+	}
+	return connect.NewResponse(&messages.InspectResponse{Commit: commit, Functions: functions}), nil
+}
+
+// inspect looks at a processor's code for somebody who waits. That a repository
+// cannot be reached is an answer for them: as UNAVAILABLE, which is about the
+// network, the client would send the request to every node, again and again.
+func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, []*messages.Function, error) {
+	return o.inspectWith(ctx, p, o.guard.LendsKeys(ctx, p.Gitrepo))
+}
+
+// inspectWith is inspect with the files and keys of the node's own user, or without them.
+func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys bool) (string, []*messages.Function, error) {
+	bounded, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	if p.BuiltinEcho {
+		return o.saved.Saved(bounded, p)
+	}
+	if err := o.knowsContainers(bounded, p); err != nil {
+		return "", nil, err
+	}
+	p = proto.CloneOf(p)
+	p.Apart = !keys
+	commit, functions, err := o.source.Inspect(bounded, p)
+	var e *messages.Error
+	if ctx.Err() == nil && errors.Is(err, messages.Unavailable) && errors.As(err, &e) {
+		final := *e
+		final.Kind = messages.ErrorKind_NOT_FOUND
+		if final.Hint == "" {
+			final.Hint = "check the address; it is the node that was asked that has to reach it"
+		}
+		err = &final
+	}
+	return commit, functions, err
+}
+
+// knowsContainers refuses a container where a node may be of a release that would run the functions outside of it.
+func (o *Service) knowsContainers(ctx context.Context, p *messages.Processor) error {
+	if !p.UseContainer {
+		return nil
+	}
+	return o.reads.View(ctx, func(view kv.View, _ uint64) error {
+		if level := model.FeatureLevel(view); level < messages.LevelContainers {
+			return messages.Errorf(messages.Conflict, "use container", p.Module, "the network is at feature level %d, and containers need level %d", level, messages.LevelContainers).
+				WithHint("it rises when the last node runs a release that knows them: flowcli network")
+		}
+		return nil
+	})
+}
+
+func (o *Service) GetNetwork(ctx context.Context, _ *connect.Request[messages.GetNetworkRequest]) (*connect.Response[messages.NetworkInfo], error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	info, err := o.network.Info(bounded)
+	return rpc.Respond(info, rpc.Annotate(ctx, err, "describe", "network"))
+}
+
+// idFor is the id of a new object: a new UUID, or the one that the client made,
+// so that it can send the same request again when it got no answer.
+func idFor(op string, object *messages.Object) (string, error) {
+	if object.Id == "" {
+		return uuid.NewString(), nil
+	}
+	id, err := uuid.Parse(object.Id)
+	if err != nil || id.String() != object.Id {
+		return "", messages.Errorf(messages.Invalid, op, subjectOf(object.Kind, object.Name), "the id %.40q is not a UUID", object.Id)
+	}
+	return object.Id, nil
+}
+
+// find gives an object as the latest state has it, credentials included.
+func (o *Service) find(ctx context.Context, op string, kind messages.Kind, name string) (*messages.Object, error) {
+	var found *messages.Object
+	err := o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		object, ok := model.Get(view, kind, name)
+		if !ok {
+			return backend.NotFound(view, op, kind, name)
+		}
+		found = object
+		return nil
+	})
+	return found, err
+}
+
+func subjectOf(kind messages.Kind, name string) string { return kind.Word() + " " + name }
+
+var _ messagesconnect.ObjectsHandler = (*Service)(nil)

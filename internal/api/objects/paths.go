@@ -1,0 +1,61 @@
+package objects
+
+import (
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/endpoints"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// refusePaths refuses a command that gives a processor a path over HTTP at which it would not be served.
+// Those who may do everything are not refused: their scripts may set any text there.
+func (o *Service) refusePaths(ctx context.Context, command proto.Message) error {
+	var changes []*messages.ModelChange
+	switch m := command.(type) {
+	case *messages.Create:
+		changes = append(changes, &messages.ModelChange{Change: &messages.ModelChange_Create{Create: m}})
+	case *messages.Update:
+		changes = append(changes, &messages.ModelChange{Change: &messages.ModelChange_Update{Update: m}})
+	case *messages.ApplyChanges:
+		changes = m.Changes
+	}
+	if !slices.ContainsFunc(changes, func(c *messages.ModelChange) bool {
+		return model.EndpointPath(c.GetCreate().GetObject()) != "" || len(pathFields(c.GetUpdate())) > 0
+	}) || o.guard.MayAll(ctx) {
+		return nil
+	}
+	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		const kind = messages.Kind_KIND_PROCESSOR
+		changed := map[string]*messages.Object{}
+		for _, c := range changes {
+			switch added, update := c.GetCreate().GetObject(), c.GetUpdate(); {
+			case added.GetProcessor() != nil:
+				if _, there := model.Get(view, kind, added.Name); !there { // else the model answers
+					changed[added.Id] = added
+				}
+			case c.GetDelete().GetKind() == kind:
+				if p, there := model.Get(view, kind, c.GetDelete().Name); there {
+					changed[p.Id] = nil
+				}
+			case len(pathFields(update)) > 0:
+				if p, there := model.Get(view, kind, update.Name); there {
+					changed[p.Id] = proto.CloneOf(p)
+					if err := setFields(changed[p.Id], update.Object, pathFields(update)); err != nil {
+						return err
+					}
+				}
+			}
+		}
+		return endpoints.CheckPaths(view, changed)
+	})
+}
+
+// pathFields are those of an update that decide a processor's path.
+func pathFields(m *messages.Update) []string {
+	return slices.DeleteFunc(slices.Clone(m.GetFields()), func(f string) bool { return f != "processor.endpoint" && f != "processor.hasapi" })
+}

@@ -1,0 +1,30 @@
+package objects
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Place stores where sockets are drawn. Of two who move the same box, the later one wins.
+func (o *Service) Place(ctx context.Context, request *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	command := &messages.PlaceSockets{View: request.Msg.View, Places: request.Msg.Places}
+	err := o.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
+		if refusal := model.CheckPlaces(view, command); refusal != nil {
+			return refusal
+		}
+		return nil
+	})
+	var response *messages.ObjectResponse
+	if err == nil {
+		response, err = o.change(bounded, command)
+	}
+	return rpc.Respond(response, rpc.Annotate(ctx, err, "place", "sockets"))
+}

@@ -1,0 +1,35 @@
+package objects
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// change puts a command into the meta group's log, and waits a little for the
+// partitions concerned to have taken it over.
+func (o *Service) change(ctx context.Context, command proto.Message) (*messages.ObjectResponse, error) {
+	if err := o.refuseLater(ctx, command); err != nil {
+		return nil, err
+	}
+	if err := o.refusePaths(ctx, command); err != nil {
+		return nil, err
+	}
+	guard.Sign(ctx, command)
+	reply, position, err := o.cluster.Propose(ctx, messages.Meta, command)
+	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, err
+	}
+	changed := reply.GetChanged()
+	response := &messages.ObjectResponse{Object: model.Redacted(changed.GetObject()), Position: position}
+	for _, other := range changed.GetObjects() {
+		response.Objects = append(response.Objects, model.Redacted(other))
+	}
+	response.Pending = !o.acks.wait(ctx, position, changed.GetDeliveries())
+	return response, nil
+}

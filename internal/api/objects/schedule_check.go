@@ -1,0 +1,47 @@
+package objects
+
+import (
+	"context"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// checkTickData refuses data that the function of a schedule does not take: no
+// tick would make a call. find gives the socket and its data; nil: whoever carries
+// the change out says what is wrong with it.
+func (o *Service) checkTickData(ctx context.Context, op string, find func(kv.View) (*target.Socket, string)) error {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	return o.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
+		to, data := find(view)
+		if to == nil {
+			return nil
+		}
+		schedule := to.Schedule(data)
+		args, err := target.TickArguments(schedule, 0)
+		if err != nil {
+			return err
+		}
+		return target.CheckTick(op, to, args, data)
+	})
+}
+
+// checkTicks is that for a change of a socket that sets a schedule going, or its data.
+func (o *Service) checkTicks(ctx context.Context, op string, m *messages.UpdateRequest) error {
+	s, newData := m.Object.GetSocket(), slices.Contains(m.Fields, "socket.schedule_data")
+	if !(newData && s.GetScheduleData() != "" || slices.Contains(m.Fields, "socket.scheduled") && s.GetScheduled()) {
+		return nil
+	}
+	return o.checkTickData(ctx, op, func(view kv.View) (*target.Socket, string) {
+		if newData {
+			return target.Read(view, m.Name), s.GetScheduleData()
+		}
+		stored, _ := model.Get(view, messages.Kind_KIND_SOCKET, m.Name)
+		return target.Read(view, m.Name), stored.GetSocket().GetScheduleData()
+	})
+}

@@ -1,0 +1,124 @@
+package objects
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
+)
+
+// askSinks adds to sinks what the partitions say of them now; by socket too, if that is wanted.
+func (o *Service) askSinks(ctx context.Context, sinks []*messages.Object, bySocket bool) {
+	if len(sinks) == 0 {
+		return
+	}
+	byID := map[string]*messages.Sink{}
+	for i, s := range sinks {
+		sinks[i] = proto.CloneOf(s) // the model's stays as it is
+		byID[s.Id] = sinks[i].GetSink()
+	}
+	var partitions uint32
+	paused := false
+	_ = o.reads.View(ctx, func(view kv.View, _ uint64) error { // without one there are none to ask
+		_, partitions, _ = model.Network(view)
+		paused = model.IsPaused(view)
+		return nil
+	})
+	answers := make([]*messages.QueryResponse, partitions)
+	var asking sync.WaitGroup
+	for i := range answers {
+		asking.Go(func() {
+			answers[i], _ = o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(i) + 1, Query: &messages.QueryRequest_Sinks{Sinks: &messages.SinksQuery{}}})
+		})
+	}
+	asking.Wait()
+	defer func() {
+		for _, s := range sinks {
+			s.Status, s.Message = howSinkStands(s.GetSink())
+			if paused && s.GetSink().Behind > 0 {
+				s.Message = "the network is paused; " + s.Message
+			}
+		}
+	}()
+	for i, answer := range answers {
+		if answer == nil {
+			for _, s := range byID {
+				s.Silent = append(s.Silent, uint32(i)+1)
+			}
+			continue
+		}
+		for _, p := range answer.Sinks {
+			if s := byID[p.Sink]; s != nil {
+				sumUp(s, p)
+				if bySocket {
+					s.Progress = append(s.Progress, p)
+				}
+			}
+		}
+	}
+}
+
+// sumUp adds how far a sink is with one socket to what is said of all.
+func sumUp(s *messages.Sink, p *messages.SinkProgress) {
+	earlier := func(a, b int64) int64 {
+		if a == 0 || b != 0 && b < a {
+			return b
+		}
+		return a
+	}
+	s.Behind, s.Arrived, s.Missed = s.Behind+p.Behind, s.Arrived+p.Arrived, s.Missed+p.Missed
+	s.Since, s.Failing = earlier(s.Since, p.Since), earlier(s.Failing, p.Failing)
+	if p.Error != "" {
+		s.Error = p.Error
+	}
+	if p.Missed > 0 {
+		s.Reason = p.Reason
+	}
+}
+
+// checkSinkAddress refuses what is no address, or has a password in it, before it reaches a log, and puts it into
+// one form.
+func checkSinkAddress(op, subject string, o *messages.Object) error {
+	to := o.GetSink().GetTo()
+	if to == "" {
+		return nil
+	}
+	address, err := sinkurl.Parse(to)
+	if err != nil && strings.Contains(err.Error(), "password") {
+		return messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("leave it out, and name it with --secret")
+	} else if err != nil {
+		return messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("an address is %s", sinkurl.Form)
+	}
+	o.GetSink().To = address.String()
+	return nil
+}
+
+// howSinkStands is the status of a sink, and why it has that; nothing: all has arrived.
+func howSinkStands(s *messages.Sink) (status, why string) {
+	var told []string
+	say := func(format string, args ...any) { told = append(told, fmt.Sprintf(format, args...)) }
+	clock := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.DateTime) }
+	status = model.Ready
+	if s.Failing != 0 {
+		status = model.Failed
+		say("it has taken nothing since %s: %s", clock(s.Failing), s.Error)
+	}
+	if s.Behind > 0 {
+		say("behind by %d, the first of which ended %s", s.Behind, clock(s.Since))
+	}
+	if s.Missed > 0 {
+		say("%d missed for good, the last because %s", s.Missed, s.Reason)
+	}
+	if len(s.Silent) > 0 {
+		say("%d partitions gave no answer, and what waits there is not counted", len(s.Silent))
+	}
+	return status, strings.Join(told, "; ")
+}

@@ -1,0 +1,106 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// picture collects sockets, each once, until it has as many as can be looked at.
+type picture struct {
+	rows    int
+	near    map[string]bool // the ids of those that it may have; nil: all
+	has     map[string]bool
+	sockets []*messages.Object
+}
+
+func (p *picture) full() bool { return len(p.sockets) >= p.rows }
+
+func (p *picture) add(sockets ...*messages.Object) {
+	for _, s := range sockets {
+		if !p.full() && !p.has[s.Id] && (p.near == nil || p.near[s.Id]) {
+			p.has[s.Id] = true
+			p.sockets = append(p.sockets, s)
+		}
+	}
+}
+
+// weighed chooses among more sockets than a picture has: those that are kept, those in trouble, what is
+// plugged to them, the busiest, and then the first by name. near are the ids of those among which it chooses;
+// nil: all. Partitions are asked only while there is room.
+func (o *Service) weighed(ctx context.Context, filter model.Filter, near map[string]bool, kept, byName []*messages.Object, rows int) ([]*messages.Object, error) {
+	p := &picture{rows: rows, near: near, has: map[string]bool{}}
+	p.add(kept...)
+	if !p.full() {
+		standings := o.standings(ctx)
+		err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
+			trouble, others := ranked(o.among(ctx, view, slices.Collect(maps.Keys(standings)), filter), standings)
+			p.add(trouble...)
+			if !p.full() {
+				var ends []string
+				for _, s := range trouble {
+					ends = append(ends, pluggedTo(view, s.Id)...)
+				}
+				p.add(o.among(ctx, view, ends, filter)...)
+			}
+			p.add(others...)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	p.add(byName...)
+	slices.SortFunc(p.sockets, func(a, b *messages.Object) int { return strings.Compare(a.Name, b.Name) })
+	return p.sockets, nil
+}
+
+// ranked gives the sockets that need somebody, the worst first, and the others, the busiest first.
+func ranked(sockets []*messages.Object, standings map[string]*messages.Standing) (trouble, others []*messages.Object) {
+	for _, s := range sockets {
+		if at := standings[s.Id]; at.Stuck || at.Waiting+at.Failed > 0 {
+			trouble = append(trouble, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	worstFirst := func(a, b *messages.Object) int {
+		x, y := standings[a.Id], standings[b.Id]
+		if x.Stuck != y.Stuck {
+			if x.Stuck {
+				return -1
+			}
+			return 1
+		}
+		return cmp.Or(cmp.Compare(y.Waiting+y.Failed, x.Waiting+x.Failed), cmp.Compare(y.Calls, x.Calls), strings.Compare(a.Name, b.Name))
+	}
+	slices.SortFunc(trouble, worstFirst)
+	slices.SortFunc(others, worstFirst)
+	return trouble, others
+}
+
+// standings asks all partitions how their sockets stand. One that gives no answer, or is kept by nodes
+// of an earlier release, has nothing to tell: then the others choose.
+func (o *Service) standings(ctx context.Context) map[string]*messages.Standing {
+	all := map[string]*messages.Standing{}
+	groups, err := o.reads.Partitions(ctx)
+	if err != nil {
+		return all
+	}
+	for _, group := range groups {
+		response, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(group), Query: &messages.QueryRequest_Standings{Standings: &messages.StandingsQuery{}}})
+		if err != nil {
+			continue
+		}
+		for _, s := range response.GetStandings() {
+			all[s.Socket] = s
+		}
+	}
+	return all
+}

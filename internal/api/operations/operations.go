@@ -1,0 +1,119 @@
+// Package operations serves what whoever runs the network does with it as a whole:
+// backups, pauses, the end of an upgrade.
+package operations
+
+import (
+	"context"
+	"io"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// Backup writes a backup of the network: all of it, or what was committed behind positions.
+type Backup func(ctx context.Context, after []*messages.Position, to io.Writer) error
+
+// Service implements the methods of messages.Operations.
+type Service struct {
+	messagesconnect.UnimplementedOperationsHandler
+	cluster backend.Cluster
+	model   backend.Model
+	backup  Backup
+}
+
+// New makes the service. A nil backup can give none.
+func New(cluster backend.Cluster, replica backend.Model, backup Backup) *Service {
+	return &Service{cluster: cluster, model: replica, backup: backup}
+}
+
+// pieceBytes is how much of a backup goes in one message.
+const pieceBytes = 256 << 10
+
+// Backup sends a backup as it is made.
+func (s *Service) Backup(ctx context.Context, request *connect.Request[messages.BackupRequest], stream *connect.ServerStream[messages.BackupPiece]) error {
+	if s.backup == nil {
+		return messages.Errorf(messages.Unavailable, "back up network", "", "this node has nothing to make a backup of")
+	}
+	out := &pieces{stream: stream}
+	if err := s.backup(ctx, request.Msg.After, out); err != nil {
+		return err
+	}
+	return out.send(true)
+}
+
+// pieces gathers what is written into messages.
+type pieces struct {
+	stream *connect.ServerStream[messages.BackupPiece]
+	held   []byte
+}
+
+func (p *pieces) Write(b []byte) (int, error) {
+	if p.held = append(p.held, b...); len(p.held) < pieceBytes {
+		return len(b), nil
+	}
+	return len(b), p.send(false)
+}
+
+func (p *pieces) send(last bool) error {
+	err := p.stream.Send(&messages.BackupPiece{Data: p.held, Last: last})
+	p.held = p.held[:0]
+	return err
+}
+
+// BackupKept notes when a backup began that is where it is to be.
+func (s *Service) BackupKept(ctx context.Context, request *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return s.set(ctx, "network.backup_at", &messages.Network{BackupAt: request.Msg.Began})
+}
+
+// Pause takes slots and ticks away from the whole network.
+func (s *Service) Pause(ctx context.Context, _ *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return s.set(ctx, "network.paused", &messages.Network{Paused: true})
+}
+
+// Resume gives them back.
+func (s *Service) Resume(ctx context.Context, _ *connect.Request[messages.ResumeRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return s.set(ctx, "network.paused", &messages.Network{})
+}
+
+// FinishUpgrade raises the network's feature level to what all its nodes support.
+func (s *Service) FinishUpgrade(ctx context.Context, _ *connect.Request[messages.FinishUpgradeRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	var level uint32
+	if err := s.model.View(ctx, func(view kv.View, _ uint64) error {
+		level, _ = model.NextFeatureLevel(view)
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	return s.change(ctx, &messages.RaiseFeatureLevel{Level: level})
+}
+
+// set changes a field of the network.
+func (s *Service) set(ctx context.Context, field string, n *messages.Network) (*connect.Response[messages.ObjectResponse], error) {
+	var id string
+	if err := s.model.View(ctx, func(view kv.View, _ uint64) error {
+		id, _, _ = model.Network(view)
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	return s.change(ctx, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: id, Fields: []string{field}, Object: &messages.Object{Spec: &messages.Object_Network{Network: n}}})
+}
+
+func (s *Service) change(ctx context.Context, m proto.Message) (*connect.Response[messages.ObjectResponse], error) {
+	guard.Sign(ctx, m)
+	reply, position, err := s.cluster.Propose(ctx, messages.Meta, m)
+	if err != nil {
+		return nil, err
+	}
+	if refused := reply.GetError(); refused != nil {
+		return nil, refused.Err()
+	}
+	return connect.NewResponse(&messages.ObjectResponse{Object: model.Redacted(reply.GetChanged().GetObject()), Position: position}), nil
+}

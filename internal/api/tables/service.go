@@ -1,0 +1,134 @@
+package tables
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"math"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// What errors say was attempted, and on what.
+const (
+	Op      = "select"
+	Subject = "rows"
+)
+
+// Bounds of one statement. They keep a node's memory and time for calls.
+const (
+	usualRows = 1000
+	mostRows  = 10_000
+	mostBytes = 16 << 20         // of an answer
+	mostText  = 64 << 10         // bytes of a statement
+	mostTime  = 30 * time.Second // that one may take
+	atOnce    = 2                // statements that run; others wait
+	// MostRead is how many calls, dead letters and objects one statement may read.
+	MostRead = 100_000
+)
+
+// Sources are the methods that tables read by.
+type Sources struct {
+	Calls   Calls
+	Letters Letters
+	Objects Objects
+	Guard   Guard
+}
+
+// Service implements the methods of messages.Tables.
+type Service struct {
+	messagesconnect.UnimplementedTablesHandler
+	engine  Engine
+	sources Sources
+	running chan struct{}
+}
+
+// New makes the service. Without an engine it can only describe the tables.
+func New(engine Engine, sources Sources) *Service {
+	return &Service{engine: engine, sources: sources, running: make(chan struct{}, atOnce)}
+}
+
+// Describe gives the tables.
+func (s *Service) Describe(context.Context, *connect.Request[messages.DescribeRequest]) (*connect.Response[messages.DescribeResponse], error) {
+	response := &messages.DescribeResponse{}
+	for _, t := range newReading(s.sources).tables() {
+		response.Tables = append(response.Tables, t.info())
+	}
+	return connect.NewResponse(response), nil
+}
+
+// Select runs a statement.
+func (s *Service) Select(ctx context.Context, request *connect.Request[messages.SelectRequest]) (*connect.Response[messages.SelectResponse], error) {
+	const Op, Subject = Op, Subject
+	m := request.Msg
+	rows, err := rpc.Rows(Op, Subject, m.Rows, usualRows, mostRows)
+	switch {
+	case err != nil:
+		return nil, err
+	case s.engine == nil:
+		return nil, messages.Errorf(messages.Unavailable, Op, Subject, "this node has no engine for SQL")
+	case strings.TrimSpace(m.Statement) == "":
+		return nil, messages.Errorf(messages.Invalid, Op, Subject, "there is no statement").WithHint("`flowcli sql --tables` shows what there is")
+	case len(m.Statement) > mostText:
+		return nil, messages.Errorf(messages.Invalid, Op, Subject, "the statement has %d bytes, and may have %d", len(m.Statement), mostText)
+	}
+	bounded, cancel := context.WithTimeout(ctx, mostTime)
+	defer cancel()
+	select {
+	case s.running <- struct{}{}:
+		defer func() { <-s.running }()
+	case <-bounded.Done():
+		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "this node runs other statements, %d at a time", atOnce).WithHint("try again")
+	}
+	answer := &answer{rows: rows}
+	err = s.engine(bounded, m.Statement, newReading(s.sources).tables(), answer)
+	if err != nil && ctx.Err() == nil && errors.Is(bounded.Err(), context.DeadlineExceeded) {
+		err = messages.Errorf(messages.Exhausted, Op, Subject, "the statement took longer than %v", mostTime).WithHint("%s", narrower)
+	}
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, Op, Subject)
+	}
+	return connect.NewResponse(&answer.SelectResponse), nil
+}
+
+// answer gathers what a statement gives.
+type answer struct {
+	messages.SelectResponse
+	rows  int
+	bytes int
+	line  bytes.Buffer
+}
+
+func (a *answer) Columns(names []string) { a.SelectResponse.Columns = names }
+
+func (a *answer) Row(values []any) (more bool, err error) {
+	if len(a.Rows) == a.rows {
+		a.More = true
+		return false, nil
+	}
+	for i, v := range values {
+		if f, ok := v.(float64); ok && (math.IsInf(f, 0) || math.IsNaN(f)) {
+			values[i] = nil // JSON has no such numbers
+		}
+	}
+	a.line.Reset()
+	to := json.NewEncoder(&a.line)
+	to.SetEscapeHTML(false)
+	if err := to.Encode(values); err != nil {
+		return false, err
+	}
+	row := strings.TrimSuffix(a.line.String(), "\n")
+	if a.bytes += len(row); a.bytes > mostBytes {
+		return false, messages.Errorf(messages.Exhausted, Op, Subject, "the answer has more than %d MiB", mostBytes>>20).
+			WithHint("choose fewer columns, or fewer rows with LIMIT")
+	}
+	a.Rows = append(a.Rows, row)
+	return true, nil
+}

@@ -1,0 +1,186 @@
+// Package sqlite is the engine of tables: SQLite, translated to Go. It sees no file, and its memory is
+// bounded.
+package sqlite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"github.com/elasticcode/flow/internal/api/tables"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/nearest"
+)
+
+const (
+	maxMemory = 128 << 20 // bytes that one statement may take
+	maxValue  = 8 << 20   // bytes of a value
+)
+
+// Select runs a statement over tables. It is a tables.Engine.
+func Select(ctx context.Context, statement string, all []*tables.Table, to tables.Answer) (err error) {
+	defer func() { // so the engine says that memory is short, or that it is broken
+		if r := recover(); r != nil {
+			err = refused("the statement broke off: %v", r).WithHint("it may need more than %d MiB of memory: choose fewer rows before they are sorted or joined", maxMemory>>20)
+		}
+	}()
+	db, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(ctx, maxMemory), ":memory:")
+	if err != nil {
+		return fmt.Errorf("open the engine: %w", err)
+	}
+	defer db.Close()
+	run := &run{ctx: ctx, tables: all}
+	if err := run.prepare(db); err != nil {
+		return fmt.Errorf("prepare the engine: %w", err)
+	}
+	err = run.statement(db, statement, to)
+	if run.failed != nil {
+		return run.failed // as the table said it
+	}
+	return err
+}
+
+// run is one statement.
+type run struct {
+	ctx    context.Context
+	tables []*tables.Table
+	failed error // why a table could not be read
+	denied bool  // the statement is not one that only reads
+}
+
+func (r *run) prepare(db *sqlite3.Conn) error {
+	if err := db.Exec("PRAGMA temp_store = memory"); err != nil { // nothing goes to the disk
+		return err
+	}
+	for _, t := range r.tables {
+		if err := r.add(db, t); err != nil {
+			return err
+		}
+	}
+	db.Limit(sqlite3.LIMIT_LENGTH, maxValue)
+	db.Limit(sqlite3.LIMIT_ATTACHED, 0)
+	db.SetInterrupt(r.ctx)
+	return db.SetAuthorizer(r.authorize)
+}
+
+// authorize lets statements read, and nothing else.
+func (r *run) authorize(action sqlite3.AuthorizerActionCode, _, _, _, _ string) sqlite3.AuthorizerReturnCode {
+	switch action {
+	case sqlite3.AUTH_SELECT, sqlite3.AUTH_READ, sqlite3.AUTH_FUNCTION, sqlite3.AUTH_RECURSIVE:
+		return sqlite3.AUTH_OK
+	}
+	r.denied = true
+	return sqlite3.AUTH_DENY
+}
+
+func (r *run) statement(db *sqlite3.Conn, text string, to tables.Answer) error {
+	s, tail, err := db.Prepare(text)
+	if err != nil {
+		return r.explain(err)
+	}
+	if s == nil {
+		return refused("there is no statement")
+	}
+	defer s.Close()
+	if more, _, err := db.Prepare(tail); more != nil || err != nil {
+		more.Close()
+		return refused("there is more than one statement").WithHint("send them one by one")
+	}
+	names := make([]string, s.ColumnCount())
+	for i := range names {
+		names[i] = s.ColumnName(i)
+	}
+	to.Columns(names)
+	for s.Step() {
+		row := make([]any, len(names))
+		for i := range row {
+			row[i] = valueOf(s.ColumnValue(i))
+		}
+		if more, err := to.Row(row); err != nil || !more {
+			return err
+		}
+	}
+	return r.explain(s.Err())
+}
+
+func valueOf(v sqlite3.Value) any {
+	switch v.Type() {
+	case sqlite3.INTEGER:
+		return v.Int64()
+	case sqlite3.FLOAT:
+		return v.Float()
+	case sqlite3.TEXT:
+		return strings.ToValidUTF8(v.Text(), "\uFFFD")
+	case sqlite3.BLOB:
+		return fmt.Sprintf("%x", v.RawBlob())
+	}
+	return nil
+}
+
+func refused(format string, args ...any) *messages.Error {
+	return messages.Errorf(messages.Invalid, tables.Op, tables.Subject, format, args...)
+}
+
+// explain says what is wrong with a statement, and what was probably meant.
+func (r *run) explain(err error) error {
+	if err == nil || r.ctx.Err() != nil {
+		return err
+	}
+	if errors.Is(err, sqlite3.NOMEM) || errors.Is(err, sqlite3.TOOBIG) {
+		return messages.Errorf(messages.Exhausted, tables.Op, tables.Subject, "a statement has %d MiB of memory, and a value %d MiB", maxMemory>>20, maxValue>>20).
+			WithHint("choose fewer rows or columns")
+	}
+	reason := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
+	if r.denied || strings.HasSuffix(reason, "may not be modified") {
+		return refused("only statements that read are run: SELECT …").WithHint("`flowcli add`, `update` and `delete` change things")
+	}
+	return refused("%s", reason).WithHint("%s", r.hint(reason))
+}
+
+// tableWith is a table that has a column.
+func (r *run) tableWith(column string) string {
+	for _, t := range r.tables {
+		for _, c := range t.Columns {
+			if c.Name == column {
+				return t.Name
+			}
+		}
+	}
+	return ""
+}
+
+// hint names what was probably meant.
+func (r *run) hint(reason string) string {
+	const all = "`flowcli sql --tables` shows tables, and `--tables NAME` its columns"
+	var known, columns []string
+	for _, t := range r.tables {
+		known = append(known, t.Name)
+		for _, c := range t.Columns {
+			columns = append(columns, c.Name)
+		}
+	}
+	if word, ok := strings.CutSuffix(strings.TrimPrefix(reason, "near \""), "\": syntax error"); ok {
+		if slices.Contains(columns, strings.ToLower(word)) {
+			return fmt.Sprintf("%s is a word of SQL, too: the column is \"%s\", with quotes", word, strings.ToLower(word))
+		}
+		return "https://sqlite.org/lang_select.html describes the language"
+	}
+	what, name, _ := strings.Cut(reason, ": ")
+	switch what {
+	case "no such function":
+		return "https://sqlite.org/lang_corefunc.html has those that there are"
+	case "no such column":
+		known = columns
+		if other := r.tableWith(name); other != "" {
+			return fmt.Sprintf("table %s has one; `flowcli sql --tables NAME` shows those of a table", other)
+		}
+	}
+	if near := nearest.Name(name[strings.LastIndex(name, ".")+1:], known); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return all
+}

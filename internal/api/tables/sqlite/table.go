@@ -1,0 +1,210 @@
+package sqlite
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"github.com/elasticcode/flow/internal/api/tables"
+)
+
+// add makes a table known to the engine, which then asks it for rows.
+// https://sqlite.org/vtab.html
+func (r *run) add(db *sqlite3.Conn, t *tables.Table) error {
+	var columns []string
+	for _, c := range t.Columns {
+		columns = append(columns, fmt.Sprintf("%q %s", c.Name, declared(c)))
+	}
+	schema := "CREATE TABLE x(" + strings.Join(columns, ", ") + ")"
+	//nolint:staticcheck // the method in its place needs a later Go than this project's
+	return sqlite3.CreateModule(db, t.Name, nil, func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*table, error) {
+		return &table{Table: t, run: r}, db.DeclareVTab(schema)
+	})
+}
+
+func declared(c tables.Column) string {
+	switch c.Type {
+	case "integer", "boolean":
+		return "INTEGER"
+	case "real":
+		return "REAL"
+	}
+	if c.Name == "state" {
+		return "TEXT COLLATE NOCASE" // people write FAILED, too
+	}
+	return "TEXT"
+}
+
+// table is one of the tables as the engine sees it.
+type table struct {
+	*tables.Table
+	run *run
+}
+
+// takes are the comparisons that tables know.
+var takes = map[sqlite3.IndexConstraintOp]tables.Takes{
+	sqlite3.INDEX_CONSTRAINT_EQ: tables.Equal,
+	sqlite3.INDEX_CONSTRAINT_GT: tables.AtLeast, sqlite3.INDEX_CONSTRAINT_GE: tables.AtLeast,
+	sqlite3.INDEX_CONSTRAINT_LT: tables.AtMost, sqlite3.INDEX_CONSTRAINT_LE: tables.AtMost,
+}
+
+// What reading a table costs, so that the engine joins in a good order: one that has a condition
+// is read in the inner loop.
+const (
+	costOfAll  = 1e6
+	costOfOnes = 10
+)
+
+// BestIndex says which conditions the table takes. It writes them, the columns that are read and the order
+// into a text, which Filter gets.
+func (t *table) BestIndex(index *sqlite3.IndexInfo) error {
+	plan := plan{columns: index.ColumnsUsed}
+	index.EstimatedCost, index.EstimatedRows = costOfAll, costOfAll
+	for i, c := range index.Constraint {
+		if c.Op == sqlite3.INDEX_CONSTRAINT_LIMIT {
+			if most, err := index.RHSValue(i); err == nil && c.Usable {
+				plan.most = most.Int64()
+			}
+			continue
+		}
+		is := takes[c.Op]
+		if !c.Usable || c.Column < 0 || is == 0 || t.Columns[c.Column].Takes&is == 0 {
+			continue
+		}
+		plan.conditions = append(plan.conditions, condition{c.Column, is})
+		index.ConstraintUsage[i].ArgvIndex = len(plan.conditions)
+		if index.EstimatedCost /= 10; is == tables.Equal {
+			index.EstimatedCost, index.EstimatedRows = costOfOnes, costOfOnes
+		}
+	}
+	if len(index.OrderBy) == 1 && t.orders(index) {
+		plan.by, plan.order, index.OrderByConsumed = index.OrderBy[0].Column, tables.Ascending, true
+		if index.OrderBy[0].Desc {
+			plan.order = tables.Descending
+		}
+	}
+	index.IdxStr = plan.text()
+	return nil
+}
+
+// orders says whether the table's rows can come in the order that is wanted.
+func (t *table) orders(index *sqlite3.IndexInfo) bool {
+	by := index.OrderBy[0].Column
+	if by < 0 {
+		return false
+	}
+	if t.Columns[by].Orders != tables.Alone {
+		return t.Columns[by].Orders == tables.Always
+	}
+	others := index.ColumnsUsed &^ (1 << by)
+	for _, c := range index.Constraint {
+		if c.Usable && c.Op == sqlite3.INDEX_CONSTRAINT_EQ && c.Column >= 0 && c.Column < 63 && t.Columns[c.Column].Takes&tables.Equal != 0 {
+			others &^= 1 << c.Column
+		}
+	}
+	return others == 0
+}
+
+// plan is how a table is to be read.
+type plan struct {
+	columns    uint64 // a bit for each, the last for all from 63 on
+	order      tables.Order
+	by         int // column of that order
+	most       int64
+	conditions []condition
+}
+
+type condition struct {
+	column int
+	is     tables.Takes
+}
+
+func (p plan) text() string {
+	words := []string{strconv.FormatUint(p.columns, 10), strconv.Itoa(int(p.order)), strconv.Itoa(p.by), strconv.FormatInt(p.most, 10)}
+	for _, c := range p.conditions {
+		words = append(words, strconv.Itoa(c.column), strconv.Itoa(int(c.is)))
+	}
+	return strings.Join(words, " ")
+}
+
+// query reads a plan again, with the values of its conditions.
+func (t *table) query(text string, values []sqlite3.Value) *tables.Query {
+	var numbers []uint64
+	for _, word := range strings.Fields(text) {
+		n, _ := strconv.ParseUint(word, 10, 64)
+		numbers = append(numbers, n)
+	}
+	q := &tables.Query{Columns: map[string]bool{}, Order: tables.Order(numbers[1]), Most: int64(numbers[3])}
+	if q.Order != tables.AnyOrder {
+		q.By = t.Columns[numbers[2]].Name
+	}
+	for i, c := range t.Columns {
+		if numbers[0]&(1<<min(i, 63)) != 0 {
+			q.Columns[c.Name] = true
+		}
+	}
+	for i, v := range values {
+		at := numbers[4+2*i:]
+		q.Conditions = append(q.Conditions, tables.Condition{Column: t.Columns[at[0]].Name, Is: tables.Takes(at[1]), Value: valueOf(v)})
+	}
+	return q
+}
+
+func (t *table) Open() (sqlite3.VTabCursor, error) { return &cursor{table: t}, nil }
+
+// cursor goes through the rows of a table.
+type cursor struct {
+	table  *table
+	rows   tables.Rows
+	row    any
+	number int64
+}
+
+func (c *cursor) Filter(_ int, plan string, values ...sqlite3.Value) (err error) {
+	for _, v := range values {
+		if v.Type() == sqlite3.NULL { // nothing compares with null
+			c.row = nil
+			return nil
+		}
+	}
+	if c.rows, err = c.table.Table.Open(c.table.run.ctx, c.table.query(plan, values)); err != nil {
+		return c.fail(err)
+	}
+	return c.Next()
+}
+
+func (c *cursor) Next() (err error) {
+	c.number++
+	c.row, err = c.rows()
+	return c.fail(err)
+}
+
+func (c *cursor) EOF() bool { return c.row == nil }
+
+func (c *cursor) RowID() (int64, error) { return c.number, nil }
+
+func (c *cursor) Column(to sqlite3.Context, n int) error {
+	switch v := c.table.Columns[n].Of(c.row).(type) {
+	case int64:
+		to.ResultInt64(v)
+	case float64:
+		to.ResultFloat(v)
+	case string:
+		to.ResultText(v)
+	case nil:
+		to.ResultNull()
+	default:
+		return fmt.Errorf("column %s of %s has a %T", c.table.Columns[n].Name, c.table.Name, v)
+	}
+	return nil
+}
+
+// fail keeps the first error as it is: the engine has room for its text alone.
+func (c *cursor) fail(err error) error {
+	if err != nil && c.table.run.failed == nil {
+		c.table.run.failed = err
+	}
+	return err
+}

@@ -1,0 +1,151 @@
+package tables_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/api/apitest"
+	"github.com/elasticcode/flow/internal/api/tables/sqlite"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// served is a network with calls that ended in several ways.
+type served struct {
+	*apitest.Server
+	messagesconnect.TablesClient
+	ids []string // of calls, in the order in which they were sent
+}
+
+func serve(t *testing.T) *served {
+	s := &served{Server: apitest.Serve(t, func(c *api.Config) { c.SQL = sqlite.Select })}
+	s.TablesClient = messagesconnect.NewTablesClient(http.DefaultClient, s.URL)
+	s.Quickstart(1)
+	for _, socket := range []string{"do_something", "do_something", "fails", "emit_one", "do_something"} {
+		request := &messages.RunRequest{Socket: "sample." + socket}
+		if socket != "fails" {
+			request.Data = apitest.Data(`"x"`)
+		}
+		call, err := s.Run(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.ids = append(s.ids, call.Id)
+	}
+	return s
+}
+
+func (s *served) rows(statement string) ([]string, error) {
+	s.T.Helper()
+	answer, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: statement}))
+	if err != nil {
+		return nil, err
+	}
+	return answer.Msg.Rows, nil
+}
+
+func TestStatementsRead(t *testing.T) {
+	s := serve(t)
+	call, err := s.Tasks.GetCall(s.Within(), connect.NewRequest(&messages.GetCallRequest{Id: s.ids[1]}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	second := time.UnixMicro(call.Msg.Received).UTC().Format("2006-01-02 15:04:05.000000Z")
+	for statement, want := range map[string][]string{
+		"select state, count(*) from call group by state order by state":                                                                         {`["failed",1]`, `["finished",4]`},
+		"select state from call order by state desc":                                                                                             {`["finished"]`, `["finished"]`, `["finished"]`, `["finished"]`, `["failed"]`},
+		"select state, count(*) from call where owner = 'nobody' group by state":                                                                 {},
+		"select state, count(*) from call where error = 'ValueError' group by state":                                                             {`["failed",1]`},
+		"select state, count(*) from call where tracking = '" + s.ids[2] + "' group by state":                                                    {`["failed",1]`},
+		"select count(*) from call where socket = 'sample.do_something'":                                                                         {`[3]`},
+		"select count(*) from call where socket = 'sample.do_something' and state='FAILED'":                                                      {`[0]`},
+		"select count(*) from call where socket = 'nobody has it'":                                                                               {`[0]`},
+		"select socket from call where state in ('failed', 'expired')":                                                                           {`["sample.fails"]`},
+		"select id from call order by received":                                                                                                  quoted(s.ids),
+		"select id from call order by received desc limit 2":                                                                                     quoted([]string{s.ids[4], s.ids[3]}),
+		"select id from call order by received desc limit 1 offset 3":                                                                            quoted(s.ids[1:2]),
+		"select id from call where received > '" + second + "' order by received":                                                                quoted(s.ids[2:]),
+		"select id from call where received <= '" + second + "' order by received desc":                                                          quoted([]string{s.ids[1], s.ids[0]}),
+		"select id from call where received < '" + second + "' order by received":                                                                quoted(s.ids[:1]),
+		"select socket, error from call where id = '" + s.ids[2] + "'":                                                                           {`["sample.fails","ValueError"]`},
+		"select count(*) from call where id = 'none' or id is null":                                                                              {`[0]`},
+		"select name from event where call_id = '" + s.ids[0] + "' and attempt = 0":                                                              {`["received"]`},
+		"select s.name from call c join socket s on s.id = c.socket_id and s.task_id = c.task_id where state = 'failed'":                         {`["sample.fails"]`},
+		"select socket, edited from dead":                                                                                                        {`["sample.fails",0]`},
+		"select name, processor, queue from socket where task = 'fails'":                                                                         {`["sample.fails","proc1","q"]`},
+		"select s.task, count(c.id) from socket s left join call c on c.socket = s.name where s.task in ('fails', 'hold') group by 1 order by 1": {`["fails",1]`, `["hold",0]`},
+		"select 9223372036854775807, 1.5, null, x'00ff', '<a>' -- and a comment":                                                                 {`[9223372036854775807,1.5,null,"00ff","<a>"]`},
+	} {
+		if got, err := s.rows(statement); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s\n%v, %v; want %v", statement, got, err, want)
+		}
+	}
+}
+
+func quoted(ids []string) (rows []string) {
+	for _, id := range ids {
+		rows = append(rows, fmt.Sprintf("[%q]", id))
+	}
+	return rows
+}
+
+func TestStatementsThatDoMoreThanReadAreRefused(t *testing.T) {
+	s := serve(t)
+	for statement, want := range map[string]string{
+		"delete from call": "only statements that read", "create table x(a)": "only statements that read", "attach 'x' as y": "only statements that read",
+		"pragma temp_store = 1": "only statements that read", "select 1; select 2": "one by one", "": "no statement", "-- nothing": "no statement",
+		"select staet from call": "did you mean state?", "select gitrepo from call": "table processor has one", "select * from calls": "did you mean call?", "select commit from call": `the column is "commit"`,
+		"select 1 from call where state = 'done'": "there is no state", "select 1 from call where received > '2026-01-01T00:00:00Z'": "datetime(",
+		"select 1 from call where received > '2026-01-01 00:00:00+01:00'": "another zone",
+		"select zeroblob(100000000)":                                      "MiB", "select load_extension('x')": "no such function",
+		"select " + strings.Repeat(" ", 70_000) + "1": "bytes",
+	} {
+		if got, err := s.rows(statement); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.40s: %v, %v; want an error with %q", statement, got, err, want)
+		}
+	}
+	if calls, err := s.rows("select count(*) from call"); err != nil || calls[0] != "[5]" {
+		t.Errorf("afterwards there are %v calls, %v", calls, err)
+	}
+}
+
+func TestAnswersAreBounded(t *testing.T) {
+	s := serve(t)
+	answer, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: "select id from call", Rows: 3}))
+	if err != nil || len(answer.Msg.Rows) != 3 || !answer.Msg.More {
+		t.Errorf("3 rows of 5: %v, %v", answer, err)
+	}
+	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: "select 1", Rows: 10_001})); err == nil {
+		t.Error("10,001 rows can be asked for")
+	}
+	long := "with recursive n(i) as (select 1 union all select i + 1 from n limit 9000) select i, printf('%.*c', 5000, 'x') from n"
+	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: long, Rows: 10_000})); err == nil || !strings.Contains(err.Error(), "16 MiB") {
+		t.Errorf("45 MB: %v", err)
+	}
+}
+
+// TestColumnsSayWhatTheyMean keeps `flowcli sql --tables` whole.
+func TestColumnsSayWhatTheyMean(t *testing.T) {
+	s := serve(t)
+	all, err := s.Describe(s.Within(), connect.NewRequest(&messages.DescribeRequest{}))
+	if err != nil || len(all.Msg.Tables) < 15 {
+		t.Fatalf("%v, %v", all, err)
+	}
+	for _, table := range all.Msg.Tables {
+		for _, c := range table.Columns {
+			if c.About == "" || c.Type == "" {
+				t.Errorf("%s.%s says nothing of itself", table.Name, c.Name)
+			}
+		}
+		if _, err := s.rows("select * from " + table.Name); err != nil {
+			t.Errorf("%s: %v", table.Name, err)
+		}
+	}
+}

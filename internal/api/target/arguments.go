@@ -1,0 +1,156 @@
+package target
+
+import (
+	"errors"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/messages"
+)
+
+// MaxBatchBytes bounds the arguments of one batch: it must fit one log entry.
+const MaxBatchBytes = 768 << 10
+
+// argumentsOf reads the arguments of a request. They share its memory.
+func argumentsOf(m *messages.RunRequest) (*messages.Arguments, error) {
+	if m.Data != nil {
+		return spread.Data(messages.SharedBytes(m.GetData()))
+	}
+	positional, err := spread.Positional(m.Positional)
+	if err != nil {
+		return nil, err
+	}
+	named, err := spread.Named(m.Named, m.Order)
+	if err != nil {
+		return nil, err
+	}
+	return &messages.Arguments{Positional: positional, Named: named}, nil
+}
+
+// wrongArguments begins the reason why arguments do not fit a function.
+const wrongArguments = "wrong arguments for "
+
+// CheckArguments refuses arguments that are over the limit, or do not fit the function.
+func CheckArguments(op string, t *Socket, args *messages.Arguments) error {
+	if err := CheckSize(op, "socket "+t.Name, args); err != nil {
+		return err
+	}
+	if t.unchecked {
+		return nil
+	}
+	if err := t.signature.check(args); err != nil {
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, wrongArguments+"%s: %v", t.signature, err)
+	}
+	return nil
+}
+
+// CheckSize refuses arguments that are larger than those of any call.
+func CheckSize(op, subject string, args *messages.Arguments) error {
+	if size := args.Inline(); size > messages.MaxValue {
+		return messages.Errorf(messages.Invalid, op, subject, "data over the limit: the arguments have %d bytes, and a call may have %d (%d MiB)",
+			size, messages.MaxValue, messages.MaxValue>>20).WithHint("put large data where the function can read it, and send its name")
+	}
+	return nil
+}
+
+// ExplainSpread adds to a refusal of arguments how the data became them.
+func ExplainSpread(err error, data *string, args *messages.Arguments) error {
+	if err == nil {
+		return nil
+	}
+	var refused *messages.Error
+	if data == nil && len(args.GetPositional())+len(args.GetNamed()) > 0 || !errors.As(err, &refused) || !strings.HasPrefix(refused.Reason, wrongArguments) {
+		return err
+	}
+	switch {
+	case data == nil:
+		return refused.WithHint("no arguments came")
+	case len(args.Named) > 0, strings.HasPrefix(strings.TrimSpace(*data), "{"):
+		return refused.WithHint("an object is spread over the named arguments; to send one as a value, put it in a list")
+	case strings.HasPrefix(strings.TrimSpace(*data), "["):
+		return refused.WithHint("a list is spread over the positional arguments; to send one as a value, put it in a list")
+	}
+	return refused.WithHint("data that is neither a list nor an object is one argument; send several as a list")
+}
+
+// Enqueue makes the command that a request is. One that may have large arguments has no
+// content yet: it is made of their names.
+func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*messages.Enqueue, error) {
+	if m.Data != nil && len(m.Positional)+len(m.Named) > 0 {
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "there is data, and positional or named arguments beside it").
+			WithHint("send all arguments as data, or all as positional and named")
+	}
+	args, err := argumentsOf(m)
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "%v", err).WithHint("data is JSON text")
+	}
+	if m.ToGate {
+		err = oneForGate(op, t, args)
+	} else {
+		err = ExplainSpread(CheckArguments(op, t, args), m.Data, args)
+	}
+	if err != nil {
+		return nil, err
+	}
+	tracking, err := rpc.Tracking(op, m.Tracking)
+	if err != nil {
+		return nil, err
+	}
+	e := &messages.Enqueue{
+		Id: messages.NewCallID(key, t.Partition, 0).Bytes(), Socket: t.ID, Arguments: args,
+		Owner: owner, Priority: m.Priority, Tracking: tracking, ToGate: m.ToGate,
+	}
+	if args.Inline() <= messages.MaxInline {
+		e.Content = Fingerprint(t.ID, args)
+	}
+	return e, nil
+}
+
+// oneForGate refuses what is not one argument for a gate. Which arguments the
+// gate waits for, its partition knows.
+func oneForGate(op string, t *Socket, args *messages.Arguments) error {
+	if len(args.Positional) != 0 || len(args.Named) != 1 {
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a gate takes one named argument at a time").
+			WithHint("send several one after the other, or all of them at once as data")
+	}
+	if size := args.Inline(); size > messages.MaxValue {
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "data over the limit: the argument has %d bytes, and %d are the most", size, messages.MaxValue)
+	}
+	return nil
+}
+
+// Batch makes the command that a batch is.
+func Batch(op string, t *Socket, m *messages.SubmitBatchRequest, key, owner string) (*messages.EnqueueBatch, error) {
+	if len(m.Data) == 0 || len(m.Data) > messages.MaxBatch {
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a batch has 1 to %d calls, and this one has %d", messages.MaxBatch, len(m.Data))
+	}
+	calls := make([]*messages.Arguments, len(m.Data))
+	for i, data := range m.Data {
+		args, err := spread.Data([]byte(data))
+		if err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "call %d: %v", i, err).WithHint("data is JSON text")
+		}
+		if err := ExplainSpread(CheckArguments(op, t, args), &data, args); err != nil {
+			return nil, err
+		}
+		calls[i] = args
+	}
+	batch := &messages.EnqueueBatch{
+		First: messages.NewCallID(key, t.Partition, 0).Bytes(), Socket: t.ID, Arguments: calls, Content: Fingerprint(t.ID, calls...),
+		Owner: owner, Priority: m.Priority,
+	}
+	return batch, nil
+}
+
+// CheckBatch refuses a batch that is too large for a log entry when its large values
+// have gone ahead.
+func CheckBatch(op string, t *Socket, batch *messages.EnqueueBatch) error {
+	if size := proto.Size(batch); size > MaxBatchBytes {
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "data over the limit: the batch has %d bytes, and one may have %d (%d KiB)",
+			size, MaxBatchBytes, MaxBatchBytes>>10).WithHint("send it as several batches, each with a key of its own")
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+// Package target is what a call is sent to: a socket with the signature of its function, found in the
+// model, and arguments that fit it.
+package target
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxCachedSockets bounds the sockets whose readings are kept. When there are as
+// many, all are dropped: those that are called often are soon there again.
+const maxCachedSockets = 16 << 10
+
+// Socket is what a call to a socket needs to know of it.
+type Socket struct {
+	ID        string
+	Name      string
+	Partition messages.GroupID
+	function
+}
+
+// function is what a call to a socket needs to know of the function behind it,
+// which many sockets may share.
+type function struct {
+	signature signature
+	unchecked bool   // there is none to check the arguments against
+	saved     string // the document of a saved workflow
+}
+
+// Cache finds sockets in the model. What it read is kept until the model
+// changes, since every call asks.
+type Cache struct {
+	reads *backend.Reader
+
+	mu        sync.Mutex
+	changed   <-chan struct{}     // closed: what is known is old
+	known     map[string]*Socket  // by the name or id that was asked for
+	functions map[string]function // by task
+}
+
+// NewCache makes a cache that knows no socket yet.
+func NewCache(r *backend.Reader) *Cache { return &Cache{reads: r} }
+
+// Find gives a socket by name or id. When this node's replica does not have it,
+// it may lag behind: then the latest state is asked.
+func (s *Cache) Find(ctx context.Context, op, name string) (*Socket, error) {
+	changed, t := s.current(name)
+	if t != nil {
+		return t, nil
+	}
+	var found *Socket
+	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
+		found = targetOf(view, name, func(socket *messages.Object) function { return s.function(changed, view, socket) })
+		return nil
+	})
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "socket "+name)
+	}
+	if found == nil {
+		return s.FindLatest(ctx, op, name)
+	}
+	s.keep(changed, name, found)
+	return found, nil
+}
+
+// FindLatest gives a socket from a state that has all that was acknowledged.
+func (s *Cache) FindLatest(ctx context.Context, op, name string) (found *Socket, err error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	err = s.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
+		if found = Read(view, name); found == nil {
+			return backend.NotFound(view, op, messages.Kind_KIND_SOCKET, name)
+		}
+		return nil
+	})
+	return found, rpc.Annotate(ctx, err, op, "socket "+name)
+}
+
+// current gives what is known of a socket now, and the channel that tells its age.
+func (s *Cache) current(name string) (changed <-chan struct{}, known *Socket) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed == nil || wake.Closed(s.changed) {
+		s.changed = s.reads.Changed() // before any reading that is kept under it
+		s.known, s.functions = map[string]*Socket{}, map[string]function{}
+	}
+	return s.changed, s.known[name]
+}
+
+// keep remembers a reading, unless the model has changed since changed was taken.
+func (s *Cache) keep(changed <-chan struct{}, name string, t *Socket) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed != changed {
+		return
+	}
+	if len(s.known) >= maxCachedSockets {
+		clear(s.known)
+	}
+	s.known[name] = t
+}
+
+// function gives the function behind a socket, as of before changed was closed. It
+// is remembered like the socket.
+func (s *Cache) function(changed <-chan struct{}, view kv.View, socket *messages.Object) function {
+	task := socket.GetSocket().GetTask()
+	s.mu.Lock()
+	f, known := s.functions[task]
+	known = known && s.changed == changed
+	s.mu.Unlock()
+	if known {
+		return f
+	}
+	f = readFunction(view, socket)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed == changed && len(s.functions) < maxCachedSockets {
+		s.functions[task] = f
+	}
+	return f
+}
+
+// Read reads a socket and the signature of its function, or gives nil.
+func Read(view kv.View, name string) *Socket {
+	return targetOf(view, name, func(socket *messages.Object) function { return readFunction(view, socket) })
+}
+
+func targetOf(view kv.View, name string, functionOf func(socket *messages.Object) function) *Socket {
+	object, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
+	if !ok {
+		return nil
+	}
+	return &Socket{ID: object.Id, Name: object.Name, Partition: messages.GroupID(object.GetSocket().GetPartition()), function: functionOf(object)}
+}
+
+func readFunction(view kv.View, socket *messages.Object) (f function) {
+	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
+	task, ok := model.TaskOf(view, socket)
+	f.saved = savedTree(processor, socket.GetSocket().GetFunction())
+	if f.unchecked = !ok || takesAll(processor, task); !f.unchecked {
+		f.signature = signature{function: socket.GetSocket().GetFunction(), parameters: givenByCaller(model.TaskArguments(view, task.Id))}
+	}
+	return f
+}
+
+// takesAll says whether the arguments of a function are not known: those of the built-in echo, and
+// of what a decorator puts in its place.
+func takesAll(processor, task *messages.Object) bool {
+	return processor.GetProcessor().GetBuiltinEcho() && task.GetTask().GetCode() == "" || decorated(task.GetTask())
+}
+
+// givenByCaller leaves out the arguments that the worker gives.
+func givenByCaller(parameters []*messages.Object) []*messages.Object {
+	return slices.DeleteFunc(parameters, model.GivenByWorker)
+}

@@ -1,0 +1,38 @@
+package tasks
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// checkOrdered refuses a tree that runs the ordered socket of the call whose function has answered
+// with it: that socket's next call begins when this one has ended, which waits for the tree.
+func (t *Service) checkOrdered(ctx context.Context, id messages.CallID, start *messages.StartWorkflow) error {
+	ordered := map[string]bool{}
+	err := t.reads.View(ctx, func(view kv.View, _ uint64) error {
+		for _, p := range start.Parts {
+			if _, known := ordered[p.Socket]; !known && p.Socket != "" {
+				o, _ := model.Get(view, messages.Kind_KIND_SOCKET, p.Socket)
+				ordered[p.Socket] = o.GetSocket().GetOrdered()
+			}
+		}
+		return nil
+	})
+	var socket string // of the call
+	for i, p := range start.Parts {
+		if err == nil && ordered[p.Socket] && socket == "" {
+			var call *messages.Call
+			call, _, err = t.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
+			socket = call.GetSocket()
+		}
+		if err == nil && ordered[p.Socket] && p.Socket == socket {
+			return wrongTree(start.Name, &tree.Error{Path: tree.PathOf(start.Parts, uint32(i)),
+				Reason: "socket " + p.Name + " is ordered, and is busy until the call ends that answered with this: each would wait for the other"})
+		}
+	}
+	return err
+}

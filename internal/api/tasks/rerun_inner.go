@@ -1,0 +1,40 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/messages"
+)
+
+// refuseInner refuses to do the rest of a workflow that a step has answered with, unless one around it has dealt with
+// the failure: the outermost would not go on, and its own rerun would do the same work.
+func (w *Workflows) refuseInner(ctx context.Context, op, subject string, old *messages.Call) error {
+	call, isStep := calls.Info(old), false
+	for len(old.Again) == 0 && call.IsWithin() { // else its partition names what runs it again
+		id, _ := messages.ParseCallID(call.Flowparent)
+		around, err := w.Calls.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
+		switch {
+		case errors.Is(err, messages.NotFound), errors.Is(err, messages.Gone):
+			return nil // nobody can run that again
+		case err != nil:
+			return err
+		case around.IsWorkflow && dealtWith(around, call):
+			return nil
+		}
+		call, isStep = around, isStep || around.IsWorkflow
+	}
+	if !isStep {
+		return nil
+	}
+	return messages.Errorf(messages.Conflict, op, subject, "a step of workflow %s has answered with it, and that would not go on", call.Id).
+		WithHint("flowcli workflow rerun %s runs the rest of both; this one alone runs with a part to begin with: --from of flowcli, from of the API", call.Id)
+}
+
+// dealtWith says whether a workflow has gone on after one of its steps ended without a result.
+func dealtWith(workflow, step *messages.CallInfo) bool {
+	at := workflow.Error.GetPath()
+	return workflow.State == "finished" || step.State == "failed" && at != "" && !strings.HasPrefix(step.Path+".", at+".")
+}

@@ -1,0 +1,166 @@
+package tasks
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// keepSkipped sees to it that a rerun does not run, unasked, the parts that the old workflow skipped: it has no results
+// of them to take over. The rerun skips them too if it can be given the value that came into the part to begin with.
+// Otherwise it is refused.
+func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *messages.StartWorkflow, old *messages.Call) error {
+	parts, r := start.Parts, start.Rerun
+	skippedNow := tree.Skipped(parts, r)
+	unasked := slices.DeleteFunc(tree.Skipped(parts, old.Rerun), func(n uint32) bool {
+		return len(r.From) > 0 && r.From[0].Part <= n || slices.ContainsFunc(skippedNow, func(s uint32) bool { return s <= n && n < parts[s].End })
+	})
+	if len(unasked) == 0 {
+		return nil
+	}
+	at := r.From
+	if at == nil {
+		at, _ = tree.PlacesOf(parts, old.GetError().GetPath()) // none: it failed in the tree that a function answered with
+	}
+	began, from := old.Rerun.From[0].Part, old.Rerun.From[0].Part
+	if len(at) > 0 && at[0].Part > began {
+		past := &pastRun{parts: parts, old: old, read: w.reader(ctx)}
+		n := outsideLists(parts, at[0].Part)
+		value := past.cameInto(n)
+		exact := n == at[0].Part && at[0].Member == 0 && r.Input == nil && (r.From != nil || past.failedAlone(n))
+		switch {
+		case past.err != nil:
+			return past.err
+		case value != nil && exact:
+			r.From, r.Input = at, value
+			return nil
+		case value != nil && n > began:
+			from = n
+		}
+	}
+	return messages.Errorf(messages.Conflict, op, subject, "it began at part %s with a value that was given, so it has no result of part %s to take over",
+		tree.PathOf(parts, began), tree.PathOf(parts, unasked[0])).
+		WithHint("name the part to begin with: --from %s runs all of that part and what follows, --from root the whole", tree.PathOf(parts, from))
+}
+
+func (w *Workflows) reader(ctx context.Context) func(messages.CallID) (*messages.Call, error) {
+	return func(id messages.CallID) (*messages.Call, error) {
+		call, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, nil)
+		return call, err
+	}
+}
+
+// firstToSkip follows a rerun that skips parts back for as long as it only goes on with the value that the one before had
+// come to, as keepSkipped has it do. The parts in between have run. Where records are gone, it stops.
+func (w *Workflows) firstToSkip(ctx context.Context, start *messages.StartWorkflow, r *messages.Rerun) *messages.Rerun {
+	read := w.reader(ctx)
+	for range workflow.MostPast {
+		old, err := read(messages.CallIDFrom(r.Of))
+		if err != nil || len(tree.Skipped(start.Parts, old.Rerun)) == 0 {
+			break
+		}
+		if w.resolve(ctx, start, len(old.GetArguments().GetPositional()) > 1) != nil { // the ids of steps follow from their partitions
+			break
+		}
+		past := &pastRun{parts: start.Parts, old: old, read: read}
+		if value := past.cameInto(r.From[0].Part); value == nil || !bytes.Equal(value, r.Input) {
+			break
+		}
+		r = old.Rerun
+	}
+	return r
+}
+
+// outsideLists is the outermost list around a part, or else the part itself.
+func outsideLists(parts []*messages.Part, n uint32) uint32 {
+	for around := n; parts[around].Parent != around; {
+		around = parts[around].Parent
+		if kind := parts[around].Kind; kind == messages.PartKind_PART_PARALLEL || kind == messages.PartKind_PART_MAP {
+			n = around
+		}
+	}
+	return n
+}
+
+// pastRun reads the values that went through a rerun that was given one. A nil value is not known: its call was
+// dropped, or only a list had it.
+type pastRun struct {
+	read  func(messages.CallID) (*messages.Call, error)
+	parts []*messages.Part
+	old   *messages.Call
+	err   error // of the first read that failed
+}
+
+// call gives the call of a step; nil: there is none.
+func (p *pastRun) call(n uint32) *messages.Call {
+	id := messages.StepID(messages.CallIDFrom(p.old.Id), n, 0, messages.GroupID(p.parts[n].Partition))
+	call, err := p.read(id)
+	if !errors.Is(err, messages.NotFound) && !errors.Is(err, messages.Gone) {
+		p.err = cmp.Or(p.err, err)
+	}
+	return call
+}
+
+// failedAlone says that a part has failed and holds nothing that had finished.
+func (p *pastRun) failedAlone(n uint32) bool {
+	switch p.parts[n].Kind {
+	case messages.PartKind_PART_LIMIT:
+		return p.failedAlone(n + 1)
+	case messages.PartKind_PART_STEP:
+		return p.call(n).GetState() != messages.CallState_FINISHED
+	case messages.PartKind_PART_EVENT, messages.PartKind_PART_SLEEP:
+		return len(p.old.GetError().GetCall()) == 0
+	}
+	return false
+}
+
+func (p *pastRun) cameInto(n uint32) []byte {
+	part := p.parts[n]
+	switch began := p.old.Rerun.From[0].Part; {
+	case n == began:
+		return p.old.Rerun.Input
+	case n < began:
+		return nil
+	}
+	if part.Kind == messages.PartKind_PART_STEP && !part.Spread && !part.NoInput {
+		if given := p.call(n).GetArguments().GetPositional(); len(given) > 0 {
+			return given[0]
+		}
+	}
+	switch {
+	case part.Index == 0:
+		return p.cameInto(part.Parent)
+	case p.parts[part.Parent].Kind == messages.PartKind_PART_PIPELINE:
+		return p.gave(p.memberBefore(part.Parent, n))
+	}
+	return nil
+}
+
+func (p *pastRun) gave(n uint32) []byte {
+	switch part := p.parts[n]; {
+	case part.Kind == messages.PartKind_PART_STEP:
+		if call := p.call(n); call.GetState() == messages.CallState_FINISHED && len(call.Result) > 0 {
+			return call.Result
+		}
+	case part.Kind == messages.PartKind_PART_LIMIT, part.Kind == messages.PartKind_PART_PIPELINE && part.Members > 0:
+		return p.gave(p.memberBefore(n, part.End))
+	case part.Kind == messages.PartKind_PART_SLEEP, part.Kind == messages.PartKind_PART_EVENT && cmp.Or(part.Gives, tree.GivesInput) == tree.GivesInput:
+		return p.cameInto(n)
+	}
+	return nil
+}
+
+// memberBefore is the member of a part that ends where another part begins.
+func (p *pastRun) memberBefore(around, next uint32) uint32 {
+	n := around + 1
+	for p.parts[n].End < next {
+		n = p.parts[n].End
+	}
+	return n
+}

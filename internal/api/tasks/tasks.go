@@ -1,0 +1,296 @@
+// Package tasks serves the methods that run something: a call, a batch, a publish, a workflow.
+package tasks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/admission"
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Service serves the methods that run something.
+type Service struct {
+	Calls   *calls.Service
+	cluster backend.Cluster
+	reads   *backend.Reader
+	sockets *target.Cache
+
+	running *admission.InFlight // requests to run something
+	level   atomic.Uint32       // the network's feature level, as far as it was looked at
+}
+
+// New makes the service, which api.New serves.
+func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, sockets *target.Cache, running *admission.InFlight) *Service {
+	return &Service{Calls: calls, cluster: cluster, reads: reads, sockets: sockets, running: running}
+}
+
+// Full mailboxes are tried again in these steps by calls that wait_full.
+const (
+	fullFirst = 20 * time.Millisecond
+	fullMost  = time.Second
+)
+
+func (t *Service) Run(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
+	if err := t.running.Enter("run"); err != nil {
+		return nil, err
+	}
+	defer t.running.Leave()
+	info, err := t.RunAs(ctx, request.Header(), request.Msg)
+	return rpc.Respond(info, err)
+}
+
+func (t *Service) Submit(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error) {
+	if err := t.running.Enter("submit to"); err != nil {
+		return nil, err
+	}
+	defer t.running.Leave()
+	response, err := t.SubmitAs(ctx, request.Header(), request.Msg)
+	return rpc.Respond(response, err)
+}
+
+func (t *Service) SubmitBatch(ctx context.Context, request *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error) {
+	const op = "submit batch to"
+	if err := t.running.Enter(op); err != nil {
+		return nil, err
+	}
+	defer t.running.Leave()
+	m := request.Msg
+	owner, err := rpc.Owner(m.Owner, request.Header())
+	if err != nil {
+		return nil, err
+	}
+	key, err := rpc.Key(op, m.Id)
+	if err != nil {
+		return nil, err
+	}
+	tracking, err := rpc.Tracking(op, m.Tracking)
+	if err != nil {
+		return nil, err
+	}
+	limit, err := rpc.Timeout(op, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	if limit == 0 && !m.WaitFull {
+		limit = rpc.Patience
+	}
+	bounded, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	var response *messages.SubmitBatchResponse
+	err = t.toSocket(bounded, op, m.Socket, func(to *target.Socket) error {
+		batch, err := target.Batch(op, to, m, key, owner)
+		if err != nil {
+			return err
+		}
+		batch.Tracking, batch.Trace = tracking, rpc.Trace(t.cluster.Level, m.Traceparent, request.Header())
+		if parent := rpc.Parent(request.Header()); parent != nil && t.cluster.Level() >= messages.LevelParents {
+			batch.Parent = parent
+		}
+		for _, args := range batch.Arguments {
+			if err := t.cluster.Stow(bounded, to.Partition, messages.MaxInline, true, args.Places()); err != nil {
+				return err
+			}
+		}
+		if err := target.CheckBatch(op, to, batch); err != nil {
+			return err
+		}
+		return whileFull(bounded, m.WaitFull, func() error {
+			enqueued, position, err := t.propose(bounded, to.Partition, batch)
+			if err == nil {
+				response = &messages.SubmitBatchResponse{First: calls.IDText(batch.First), Count: uint32(len(m.Data)), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}
+			}
+			return err
+		})
+	})
+	return rpc.Respond(response, rpc.Annotate(ctx, err, op, "socket "+m.Socket))
+}
+
+// RunAs sends a call and waits for its end, or for the time-out it asked for.
+func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.CallInfo, error) {
+	const op = "run"
+	if m.Workflow != "" {
+		return t.runWorkflow(ctx, header, m)
+	}
+	limit, err := rpc.Timeout(op, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	owner, key, err := rpc.OwnerAndKey(op, m, header)
+	if err != nil {
+		return nil, err
+	}
+	wait, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	var (
+		answer *messages.CallResponse
+		sent   messages.CallID
+	)
+	err = t.toSocket(wait, op, m.Socket, func(to *target.Socket) error {
+		e, err := target.Enqueue(op, to, m, key, owner)
+		if err != nil {
+			return err
+		}
+		e.Trace, e.Parent = rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
+		sent = messages.CallIDFrom(e.Id)
+		s := newSending(t.cluster, e)
+		return whileFull(wait, m.WaitFull, func() error {
+			answer, err = t.callAt(wait, to, s)
+			return err
+		})
+	})
+	if err == nil && answer.Call == nil { // accepted
+		forget(ctx, m)
+		answer.Call, err = t.cluster.Await(wait, sent)
+	}
+	var info *messages.CallInfo
+	if err == nil {
+		info, err = t.Calls.DescribeEnd(wait, answer)
+	}
+	if err == nil {
+		return info, nil
+	}
+	if rpc.TimedOut(ctx, wait) && !sent.IsZero() && !errors.Is(err, messages.Exhausted) {
+		return t.Calls.Reached(ctx, op, sent, messages.Errorf(messages.Deadline, op, "call "+sent.String(), "it was not known to be accepted within %v", limit).
+			WithHint("it is safe to send it again with the same key"))
+	}
+	return nil, rpc.Annotate(ctx, err, op, "socket "+m.Socket)
+}
+
+// callAt sends a call and waits for its end. It gives no end of one with large
+// arguments, which is accepted: they need not be held for as long as it runs.
+func (t *Service) callAt(ctx context.Context, to *target.Socket, s *sending) (*messages.CallResponse, error) {
+	if !s.large() {
+		return t.cluster.Call(ctx, s.enqueue)
+	}
+	enqueued, position, err := t.accept(ctx, to.Partition, s)
+	return &messages.CallResponse{Index: position.GetIndex(), Duplicate: enqueued.GetDuplicate()}, err
+}
+
+// SubmitAs sends a call and returns once it is durable.
+func (t *Service) SubmitAs(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.SubmitResponse, error) {
+	const op = "submit to"
+	if m.Workflow != "" {
+		return t.submitWorkflow(ctx, header, m)
+	}
+	limit, err := rpc.Timeout(op, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	if limit == 0 && !m.WaitFull {
+		limit = rpc.Patience
+	}
+	owner, key, err := rpc.OwnerAndKey(op, m, header)
+	if err != nil {
+		return nil, err
+	}
+	bounded, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	var response *messages.SubmitResponse
+	err = t.toSocket(bounded, op, m.Socket, func(to *target.Socket) error {
+		e, err := target.Enqueue(op, to, m, key, owner)
+		if err != nil {
+			return err
+		}
+		e.Trace, e.Parent = rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
+		s := newSending(t.cluster, e)
+		return whileFull(bounded, m.WaitFull, func() error {
+			enqueued, position, err := t.accept(bounded, to.Partition, s)
+			if err == nil {
+				response = &messages.SubmitResponse{Id: calls.IDText(e.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}
+			}
+			return err
+		})
+	})
+	return response, rpc.Annotate(ctx, err, op, "socket "+m.Socket)
+}
+
+// accept puts a call into its partition's log, behind its large arguments.
+func (t *Service) accept(ctx context.Context, group messages.GroupID, s *sending) (*messages.Enqueued, *messages.Position, error) {
+	if err := s.stow(ctx); err != nil {
+		return nil, nil, err
+	}
+	enqueued, position, err := t.propose(ctx, group, s.enqueue)
+	if s.asBefore(err) {
+		return t.propose(ctx, group, s.enqueue)
+	}
+	return enqueued, position, err
+}
+
+// propose puts an enqueue into its partition's log.
+func (t *Service) propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Enqueued, *messages.Position, error) {
+	reply, position, err := t.cluster.Propose(ctx, group, m)
+	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, nil, err
+	}
+	if enqueued := reply.GetEnqueued(); enqueued.GetDuplicate() {
+		if err := t.Calls.AllowRepeated(ctx, messages.CallIDFrom(enqueued.Id)); err != nil {
+			return nil, nil, err
+		}
+	}
+	return reply.GetEnqueued(), position, nil
+}
+
+// toSocket finds a socket and sends to it. A partition that does not know the
+// socket means that what this node read of it is old, or that the partition has
+// not heard of it yet.
+func (t *Service) toSocket(ctx context.Context, op, name string, send func(*target.Socket) error) error {
+	to, err := t.sockets.Find(ctx, op, name)
+	if err != nil {
+		return err
+	}
+	if err = send(to); !errors.Is(err, messages.NotFound) {
+		return err
+	}
+	now, err := t.sockets.FindLatest(ctx, op, name)
+	if err != nil {
+		return err
+	}
+	if now.ID != to.ID {
+		err = send(now)
+	}
+	if now.ID == to.ID || errors.Is(err, messages.NotFound) {
+		return messages.Errorf(messages.Unavailable, op, "socket "+name, "its partition does not know it yet").
+			WithHint("it was added, or is being deleted, just now; try again")
+	}
+	return err
+}
+
+// whileFull sends again as long as a mailbox is full, if asked to.
+func whileFull(ctx context.Context, wait bool, send func() error) error {
+	began := time.Now()
+	for pause := fullFirst; ; pause = min(2*pause, fullMost) {
+		err := send()
+		if !wait || !errors.Is(err, messages.Exhausted) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return waitedInVain(err, time.Since(began))
+		case <-time.After(pause):
+		}
+	}
+}
+
+// waitedInVain is what a mailbox answered that had no room all the while.
+func waitedInVain(err error, d time.Duration) error {
+	var full *messages.Error
+	if !errors.As(err, &full) {
+		return err
+	}
+	last := *full
+	last.Reason = fmt.Sprintf("no room within %v: %s", d.Round(10*time.Millisecond), full.Reason)
+	last.RetryAfter = 0
+	return last.WithHint("send it again later, or with a longer --timeout")
+}

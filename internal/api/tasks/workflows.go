@@ -1,0 +1,365 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+const opWorkflow = "run workflow"
+
+// MaxTreeBytes bounds the command that starts a tree: it must fit one log entry. The parts of a
+// larger one go ahead as a large value.
+const MaxTreeBytes = target.MaxBatchBytes
+
+// runWorkflow sends a workflow and waits for its end, or for the time-out that it asked for.
+func (t *Service) runWorkflow(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.CallInfo, error) {
+	limit, err := rpc.Timeout(opWorkflow, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	wait, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	start, enqueued, position, err := t.sendWorkflow(wait, header, m)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, opWorkflow, start.GetName())
+	}
+	id := messages.CallIDFrom(start.Call.Id)
+	forget(ctx, m)
+	answer := &messages.CallResponse{Index: position.GetIndex(), Duplicate: enqueued.GetDuplicate()}
+	var info *messages.CallInfo
+	if answer.Call, err = t.cluster.Await(wait, id); err == nil {
+		info, err = t.Calls.DescribeEnd(wait, answer)
+	}
+	if err != nil && rpc.TimedOut(ctx, wait) && !errors.Is(err, messages.Exhausted) {
+		return t.Calls.Reached(ctx, opWorkflow, id, err)
+	}
+	return info, rpc.Annotate(ctx, err, opWorkflow, start.Name)
+}
+
+// submitWorkflow sends a workflow and returns once it is durable.
+func (t *Service) submitWorkflow(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.SubmitResponse, error) {
+	limit, err := rpc.Timeout(opWorkflow, m.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	if limit == 0 && !m.WaitFull {
+		limit = rpc.Patience
+	}
+	bounded, cancel := rpc.WithTimeout(ctx, limit)
+	defer cancel()
+	start, enqueued, position, err := t.sendWorkflow(bounded, header, m)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, opWorkflow, start.GetName())
+	}
+	return &messages.SubmitResponse{Id: calls.IDText(start.Call.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
+		Dropped: enqueued.GetDropped(), Position: position}, nil
+}
+
+// sendWorkflow checks a tree and puts it into the log of its home. Nothing is stored of one
+// that cannot go well.
+func (t *Service) sendWorkflow(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.StartWorkflow, *messages.Enqueued, *messages.Position, error) {
+	start, err := t.prepare(ctx, header, m)
+	if err != nil {
+		return start, nil, nil, err
+	}
+	enqueued, position, err := t.startAt(ctx, messages.CallIDFrom(start.Call.Id).Partition(), start, m.WaitFull)
+	return start, enqueued, position, err
+}
+
+// prepare checks a request, and makes the command that starts its workflow.
+func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.RunRequest) (*messages.StartWorkflow, error) {
+	owner, key, err := rpc.OwnerAndKey(opWorkflow, m, header)
+	if err != nil {
+		return nil, err
+	}
+	if m.Socket != "" || len(m.Positional)+len(m.Named) > 0 || m.ToGate {
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "there is a workflow, and a socket or arguments beside it").
+			WithHint("what comes in goes into data")
+	}
+	var input []byte
+	if m.Data != nil {
+		if input, err = spread.Value([]byte(*m.Data)); err != nil {
+			return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "%v", err).WithHint("data is JSON text")
+		}
+	}
+	start, err := t.startOf(ctx, []byte(m.Workflow), input, messages.Unavailable)
+	if err != nil {
+		return start, wrongTree(start.GetName(), err)
+	}
+	tracking, err := rpc.Tracking(opWorkflow, m.Tracking)
+	if err != nil {
+		return start, err
+	}
+	home, c := homeOf(start.Parts), start.Call
+	c.Id, c.Content = messages.NewCallID(key, home, 0).Bytes(), target.Fingerprint(messages.WorkflowSocket, c.Arguments)
+	c.Owner, c.Priority, c.Tracking, c.Trace, c.Parent = owner, m.Priority, tracking, rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
+	return start, nil
+}
+
+// startOf makes the command that starts a tree, all but the call's id and what goes with it.
+// input is what comes in; nil: the tree's own data, if any. What is wrong with the tree is a tree.Error. As
+// long as some nodes do not know workflows there is an error of a kind.
+func (t *Service) startOf(ctx context.Context, document, input []byte, unknown messages.KindError) (*messages.StartWorkflow, error) {
+	pinned, err := t.moment(ctx, unknown)
+	if err != nil {
+		return nil, err
+	}
+	root, err := tree.Read(document)
+	if err != nil {
+		return nil, err
+	}
+	start := &messages.StartWorkflow{Name: root.Name, Pinned: pinned}
+	start.Parts, start.OnError = root.Numbered()
+	args := &messages.Arguments{Positional: [][]byte{document}}
+	if input == nil && root.Data != nil {
+		if input, err = spread.Value(root.Data); err != nil {
+			return start, &tree.Error{Reason: "data: " + err.Error()}
+		}
+	}
+	if input != nil {
+		args.Positional = append(args.Positional, input)
+	}
+	if err := t.resolve(ctx, start, input != nil); err != nil {
+		return start, err
+	}
+	if start.Name == "" {
+		start.Name = titleOf(start.Parts)
+	}
+	start.Call = &messages.Enqueue{Socket: messages.WorkflowSocket, Arguments: args}
+	return start, target.CheckSize(opWorkflow, root.Name, args)
+}
+
+// titleOf is what people call a tree without a name: by its first steps.
+func titleOf(parts []*messages.Part) string {
+	const most = 3
+	var names []string
+	for _, p := range parts {
+		if p.Kind != messages.PartKind_PART_STEP || slices.Contains(names, p.Name) {
+			continue
+		}
+		if len(names) == most {
+			return strings.Join(names, ", ") + ", …"
+		}
+		names = append(names, p.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// stow brings the large values of a workflow to its partition. What is left fits one command.
+func (t *Service) stow(ctx context.Context, home messages.GroupID, start *messages.StartWorkflow, client bool) error {
+	large, err := takeApart(t.cluster.Level(), start)
+	if err != nil {
+		return err
+	}
+	return t.cluster.Bring(ctx, home, client, large)
+}
+
+// takeApart puts references in the place of what is too large for the command, and gives that.
+func takeApart(level uint32, start *messages.StartWorkflow) ([]messages.Large, error) {
+	if level < messages.LevelLargeTrees || proto.Size(&messages.Parts{Parts: start.Parts}) <= messages.MaxInline {
+		large := messages.TakeApart(level, broughtBy(start), messages.MaxInline)
+		return large, checkTreeSize(start)
+	}
+	// Each part is looked at alone: else thousands of small arguments would each become a large value.
+	var large []messages.Large
+	for _, p := range start.Parts {
+		large = append(large, messages.TakeApart(level, append(p.GetArguments().Places(), &p.Over), partInline)...)
+	}
+	packed, err := proto.Marshal(&messages.Parts{Parts: start.Parts})
+	if err != nil {
+		return nil, err
+	}
+	start.Parts, start.Packed = nil, packed
+	return append(large, messages.TakeApart(level, append(broughtBy(start), &start.Packed), messages.MaxInline)...), nil
+}
+
+// partInline bounds the values that stay within a part of a large tree: each step reads a page of 16 parts.
+const partInline = messages.MaxInline / 16
+
+func checkTreeSize(start *messages.StartWorkflow) error {
+	if size := proto.Size(start); size > MaxTreeBytes {
+		return messages.Errorf(messages.Invalid, opWorkflow, start.Name, "the tree takes %d bytes, large values aside, and %d are the most", size, MaxTreeBytes).
+			WithHint("a map does one part for each element of a list")
+	}
+	return nil
+}
+
+// startAt brings a workflow to its partition.
+func (t *Service) startAt(ctx context.Context, home messages.GroupID, start *messages.StartWorkflow, waitFull bool) (enqueued *messages.Enqueued, position *messages.Position, err error) {
+	if err := t.stow(ctx, home, start, true); err != nil {
+		return nil, nil, err
+	}
+	err = whileFull(ctx, waitFull, func() error {
+		enqueued, position, err = t.propose(ctx, home, start)
+		return err
+	})
+	return enqueued, position, err
+}
+
+// moment is the index of the model's log as of which a workflow is sent: its steps run the code that
+// served then, however long it takes. It refuses, with a kind of error, as long as some nodes do not know
+// workflows: one would stop at the first command.
+func (t *Service) moment(ctx context.Context, unknown messages.KindError) (pinned uint64, err error) {
+	level := t.level.Load()
+	err = t.reads.View(ctx, func(view kv.View, applied uint64) error {
+		if pinned = applied; level < messages.FeatureLevel { // it never falls
+			level = model.FeatureLevel(view)
+			t.level.Store(level)
+		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return 0, rpc.Annotate(ctx, err, opWorkflow, "")
+	case level < messages.LevelWorkflows:
+		return 0, messages.Errorf(unknown, opWorkflow, "", "the network is at feature level %d, and workflows need level %d", level, messages.LevelWorkflows).
+			WithHint("it rises when the last node runs a release that knows them")
+	case level < messages.LevelPins:
+		return 0, nil
+	}
+	return pinned, nil
+}
+
+// broughtBy gives the places of all values that a workflow brings.
+func broughtBy(start *messages.StartWorkflow) []*[]byte {
+	all := start.Call.Arguments.Places()
+	for _, p := range start.Parts {
+		all = append(all, p.GetArguments().Places()...)
+		if len(p.Over) > 0 {
+			all = append(all, &p.Over)
+		}
+	}
+	if len(start.GetRerun().GetInput()) > 0 {
+		all = append(all, &start.Rerun.Input)
+	}
+	return all
+}
+
+// homeOf is the partition of most steps; if there are several, that of the first of them.
+// It follows from the tree, so that the same key finds the same workflow.
+func homeOf(parts []*messages.Part) messages.GroupID {
+	steps, home := map[uint32]int{}, uint32(1)
+	for _, p := range parts {
+		if p.Kind == messages.PartKind_PART_STEP {
+			steps[p.Partition]++
+		}
+	}
+	most := 0
+	for _, p := range parts {
+		if n := steps[p.Partition]; p.Kind == messages.PartKind_PART_STEP && n > most {
+			home, most = p.Partition, n
+		}
+	}
+	return messages.GroupID(home)
+}
+
+// resolve finds the sockets of all steps, and holds their arguments against what the
+// functions take.
+func (t *Service) resolve(ctx context.Context, start *messages.StartWorkflow, input bool) error {
+	comes := make([]bool, len(start.Parts)) // whether a value comes into a part
+	for i, p := range start.Parts {
+		n := uint32(i)
+		switch around := start.Parts[p.Parent]; {
+		case start.OnError != 0 && n == start.OnError:
+			comes[n] = true
+		case n == 0:
+			comes[n] = input
+		case around.Kind == messages.PartKind_PART_MAP, p.Index > 0 && around.Kind != messages.PartKind_PART_PARALLEL:
+			comes[n] = true
+		default:
+			comes[n] = comes[p.Parent]
+		}
+		err := t.resolvePart(ctx, p, comes[n])
+		switch {
+		case errors.Is(err, messages.Unavailable), errors.Is(err, messages.Deadline):
+			return err // of this moment, and not of the tree
+		case err != nil:
+			return &tree.Error{Path: tree.PathOf(start.Parts, n), Reason: reasonOf(err)}
+		}
+	}
+	return nil
+}
+
+func (t *Service) resolvePart(ctx context.Context, p *messages.Part, input bool) error {
+	if len(p.Over) > 0 {
+		if _, err := spread.Value(p.Over); err != nil {
+			return err
+		}
+	}
+	if p.Kind == messages.PartKind_PART_MAP && len(p.Over) == 0 && !input {
+		return errors.New("a map is over a list, and nothing comes in; give it one: over, or for the whole data, --data, or with_input of Python")
+	}
+	if p.Kind != messages.PartKind_PART_STEP {
+		return nil
+	}
+	to, err := t.sockets.Find(ctx, opWorkflow, p.Name)
+	if err != nil {
+		return err
+	}
+	p.Socket, p.Name, p.Partition = to.ID, to.Name, uint32(to.Partition)
+	for _, place := range p.GetArguments().Places() {
+		if _, err := spread.Value(*place); err != nil {
+			return err
+		}
+	}
+	if p.Spread && input { // nobody knows yet what it will be spread over
+		return nil
+	}
+	args := &messages.Arguments{Positional: p.GetArguments().GetPositional(), Named: p.GetArguments().GetNamed()}
+	if input && !p.NoInput {
+		args.Positional = append([][]byte{[]byte("null")}, args.Positional...)
+	}
+	return target.CheckArguments(opWorkflow, to, args)
+}
+
+// reasonOf is why something was refused, without what it was.
+func reasonOf(err error) string {
+	var refused *messages.Error
+	if !errors.As(err, &refused) {
+		return err.Error()
+	}
+	reason := refused.Reason
+	if refused.Subject != "" {
+		reason = refused.Subject + ": " + reason
+	}
+	if refused.Hint != "" {
+		reason += "; " + refused.Hint
+	}
+	return reason
+}
+
+// wrongTree says which part of a tree is wrong.
+func wrongTree(name string, err error) error {
+	var wrong *tree.Error
+	if !errors.As(err, &wrong) {
+		return err
+	}
+	return messages.Errorf(messages.Invalid, opWorkflow, name, "%v", wrong)
+}
+
+// Answer makes the command that starts the tree that a function has answered with: in the
+// partition of its call, where large values go ahead.
+func (t *Service) Answer(ctx context.Context, call messages.CallID, document, input []byte) (*messages.StartWorkflow, error) {
+	start, err := t.startOf(ctx, document, input, messages.Conflict)
+	if err != nil {
+		return nil, wrongTree(start.GetName(), err)
+	}
+	if err := t.checkOrdered(ctx, call, start); err != nil {
+		return nil, err
+	}
+	return start, t.stow(ctx, call.Partition(), start, false)
+}

@@ -1,0 +1,209 @@
+package tasks
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/api/outline"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// maxRead bounds the calls of a run that are read for an outline. The largest list fits.
+const maxRead = 101_000
+
+// clocksApart is by how much the clocks of two partitions may differ before an outline of a round misses steps.
+const clocksApart = 10 * time.Second
+
+// Check refuses a workflow as Submit would, or if it would fail at once, and stores nothing.
+func (w *Workflows) Check(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	start, err := w.prepare(bounded, request.Header(), request.Msg)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, opWorkflow, start.GetName())
+	}
+	root, err := tree.Read([]byte(request.Msg.Workflow))
+	if err != nil {
+		return nil, wrongTree(start.Name, err)
+	}
+	if given := start.Call.Arguments.Positional[1:]; len(given) > 0 && root.NeedsList() {
+		if err := checkList(start.Name, given[0]); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := takeApart(w.cluster.Level(), start); err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(outline.Plan(start.Name, root)), nil
+}
+
+// checkList refuses what a map would fail on.
+func checkList(name string, given []byte) error {
+	var elements []json.RawMessage
+	if json.Unmarshal(given, &elements) != nil || elements == nil {
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "it would fail at once: it begins with a map, and %.60s is no list", given).
+			WithHint(`a list is written in JSON: ["a.csv", "b.csv"]`)
+	}
+	if len(elements) > workflow.MaxMembers {
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "it would fail at once: it begins with a map over %d elements, and %d are the most", len(elements), workflow.MaxMembers)
+	}
+	return nil
+}
+
+// Members waits for members of the list that a workflow ends with.
+func (w *Workflows) Members(ctx context.Context, request *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error) {
+	return rpc.Respond(w.Calls.AwaitMembers(ctx, request.Msg))
+}
+
+// GetQuestion gives what came into an event that a workflow waits for.
+func (w *Workflows) GetQuestion(ctx context.Context, request *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
+	return rpc.Respond(w.Calls.Question(ctx, request.Msg))
+}
+
+// Get gives a workflow's tree with what has become of each part.
+func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
+	const op = "show workflow"
+	m := request.Msg
+	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true, Inner: true}))
+	if err != nil {
+		return nil, err
+	}
+	call := got.Msg
+	if !call.IsWorkflow {
+		return nil, messages.Errorf(messages.Invalid, op, m.Id, "it is a call of %s, and no workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
+	}
+	root, err := w.treeOf(ctx, op, call)
+	if err != nil {
+		return nil, err
+	}
+	run := outline.NewRun(call)
+	if err := w.readSteps(ctx, run, call); err != nil {
+		return nil, err
+	}
+	w.readProgress(ctx, run, call)
+	if err := w.readRerun(ctx, run, call, root); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, m.Id)
+	}
+	info, err := run.Outline(root, m.Path)
+	if err != nil {
+		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` has the paths", m.Id)
+	}
+	if m.Steps {
+		info.Steps = run.Steps(m.Path)
+	} else {
+		call.Arguments, call.Result = nil, nil // they may be megabytes, and watchers ask again and again
+	}
+	return connect.NewResponse(info), nil
+}
+
+// treeOf gives the tree of a workflow. That of an on_error stands in the document of the workflow that failed.
+func (w *Workflows) treeOf(ctx context.Context, op string, call *messages.CallInfo) (*tree.Part, error) {
+	if root := documentOf(call); root != nil {
+		return root, nil
+	}
+	if call.Flowparent != "" {
+		return nil, messages.Errorf(messages.Invalid, op, call.Id, "it is a member of a map").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
+	}
+	if failed, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: call.Parent, Arguments: true})); err == nil {
+		if root := documentOf(failed.Msg); root != nil && root.OnError != nil {
+			return root.OnError, nil
+		}
+	}
+	return nil, messages.Errorf(messages.Invalid, op, call.Id, "its tree is that of workflow %s, and cannot be read there", call.Parent).WithHint("flowcli ls call %s --graph", call.Id)
+}
+
+// documentOf reads the document that a workflow was sent as; nil: it has none of its own.
+func documentOf(call *messages.CallInfo) *tree.Part {
+	if given := call.GetArguments().GetPositional(); len(given) > 0 {
+		if root, err := tree.Read(given[0]); err == nil {
+			return root
+		}
+	}
+	return nil
+}
+
+// readSteps reads the calls of a workflow's run that the caller may see. Of a loop it reads only those
+// that came at about the time of the round: there may be 100,000 others.
+func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messages.CallInfo) error {
+	list := &messages.ListCallsRequest{Tracking: call.Tracking, Ascend: true, Rows: messages.MaxPageRows}
+	if call.Round > 1 {
+		list.Since = call.Received - clocksApart.Microseconds()
+	}
+	for run.Counted < maxRead {
+		page, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		if err != nil {
+			return err
+		}
+		got := page.Msg.Calls
+		run.Add(got...)
+		behind := call.Joined != "" && len(got) > 0 && got[len(got)-1].Received > call.Finished+clocksApart.Microseconds()
+		if list.PageToken = page.Msg.NextPageToken; list.PageToken == "" || behind {
+			return nil
+		}
+	}
+	run.CutAt = maxRead
+	return nil
+}
+
+// readRerun adds whether the workflow runs another one again, and which parts it leaves out.
+func (w *Workflows) readRerun(ctx context.Context, run *outline.Run, call *messages.CallInfo, root *tree.Part) error {
+	id, err := messages.ParseCallID(call.Id)
+	if err != nil || call.Parent == "" {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	whole, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, call.Position)
+	if err != nil {
+		return err
+	}
+	parts, onError := root.Numbered()
+	run.Again, run.Skipped = whole.Rerun != nil, skippedPaths(parts, whole.Rerun)
+	if len(run.Skipped) > 0 {
+		run.NeverRan = skippedPaths(parts, w.firstToSkip(ctx, &messages.StartWorkflow{Parts: parts, OnError: onError}, whole.Rerun))
+	}
+	return nil
+}
+
+func skippedPaths(parts []*messages.Part, r *messages.Rerun) map[string]bool {
+	paths := map[string]bool{}
+	for _, n := range tree.Skipped(parts, r) {
+		skip(paths, parts, n)
+	}
+	return paths
+}
+
+// skip notes the path of a part. One without a label has the path of the part around it, so its members stand for it.
+func skip(paths map[string]bool, parts []*messages.Part, n uint32) {
+	if parts[n].Label != "" {
+		paths[tree.PathOf(parts, n)] = true
+		return
+	}
+	for member := n + 1; member < parts[n].End; member = parts[member].End {
+		skip(paths, parts, member)
+	}
+}
+
+// readProgress adds how far lists and running functions are. Where a node does not tell, the outline does without.
+func (w *Workflows) readProgress(ctx context.Context, run *outline.Run, call *messages.CallInfo) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	if id, err := messages.ParseCallID(call.Id); err == nil {
+		standing, _ := w.Calls.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, call.Position.GetIndex())
+		call.Progress, run.ToCome = standing.GetProgress(), standing.GetToCome()
+		run.Live = standing.GetState() == messages.CallState_QUEUED && standing.Progress != nil
+	}
+	run.AskProgress(func(id string) *messages.Progress {
+		now, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: id, Progress: true}))
+		if err != nil {
+			return nil
+		}
+		return now.Msg.Progress
+	})
+}

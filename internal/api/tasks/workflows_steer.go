@@ -1,0 +1,220 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// MaxReason bounds why an event is refused, in bytes.
+const MaxReason = 4096
+
+// Workflows steers workflows that are under way, and runs them again.
+type Workflows struct{ *Service }
+
+// Workflows serves what is for workflows alone.
+func (t *Service) Workflows() *Workflows { return &Workflows{t} }
+
+// Pause holds a workflow back.
+func (w *Workflows) Pause(ctx context.Context, request *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return w.steer(ctx, "pause workflow", request, true)
+}
+
+// Resume lets a workflow go on.
+func (w *Workflows) Resume(ctx context.Context, request *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return w.steer(ctx, "resume workflow", request, false)
+}
+
+func (w *Workflows) steer(ctx context.Context, op string, request *connect.Request[messages.SteerRequest], pause bool) (*connect.Response[messages.CallInfo], error) {
+	return w.change(ctx, op, request.Msg.Id, request.Msg.Owner, request.Header(), func(_ context.Context, id messages.CallID, who string) (proto.Message, error) {
+		return &messages.Steer{Workflow: id.Bytes(), Pause: pause, By: who}, nil
+	})
+}
+
+// Answer answers an event that a workflow waits for.
+func (w *Workflows) Answer(ctx context.Context, request *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
+	response, err := w.answer(ctx, request.Msg, request.Header())
+	if err != nil {
+		if response, err = w.answerInner(ctx, request, err); err != nil {
+			return nil, err
+		}
+	}
+	if call := response.Msg; !w.Calls.May(ctx, messagesconnect.TasksGetCallProcedure, &messages.GetCallRequest{Id: call.Id}) {
+		response.Msg = &messages.CallInfo{Id: call.Id, State: call.State, Position: call.Position} // the right to answer shows nothing
+	}
+	return response, nil
+}
+
+func (w *Workflows) answer(ctx context.Context, m *messages.AnswerRequest, header http.Header) (*connect.Response[messages.CallInfo], error) {
+	const op = "answer"
+	return w.change(ctx, op, m.Id, m.Owner, header, func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
+		subject := "workflow " + m.Id
+		answer := &messages.Answer{Workflow: id.Bytes(), Event: m.Event, Path: m.Path, Refuse: m.Refuse, Reason: m.Reason, By: who}
+		switch {
+		case m.Event == "":
+			return nil, messages.Errorf(messages.Invalid, op, subject, "it needs the name of the event")
+		case m.Refuse && m.Data != nil:
+			return nil, messages.Errorf(messages.Invalid, op, subject, "a refusal has a reason, and no data")
+		case len(m.Reason) > MaxReason:
+			return nil, messages.Errorf(messages.Invalid, op, subject, "the reason has %d bytes, and %d are the most", len(m.Reason), MaxReason)
+		case m.Data == nil:
+			return answer, nil
+		}
+		value, err := spread.Value([]byte(m.GetData()))
+		if err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("data is JSON text")
+		}
+		if err := target.CheckSize(op, subject, messages.Only(value)); err != nil {
+			return nil, err
+		}
+		answer.Value = value
+		return answer, w.cluster.Stow(ctx, id.Partition(), messages.MaxInline, true, []*[]byte{&answer.Value})
+	})
+}
+
+// change sends a command about a workflow to its partition, and tells how it stands then.
+func (w *Workflows) change(ctx context.Context, op, text, owner string, header http.Header, command func(context.Context, messages.CallID, string) (proto.Message, error)) (*connect.Response[messages.CallInfo], error) {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := w.Calls.ParseID(bounded, op, text)
+	if err != nil {
+		return nil, err
+	}
+	who, err := rpc.Owner(owner, header)
+	if err != nil {
+		return nil, err
+	}
+	m, err := command(bounded, id, who)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "workflow "+text)
+	}
+	reply, position, err := w.cluster.Propose(bounded, id.Partition(), m)
+	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, "workflow "+text)
+	}
+	// Of a loop the latest round was steered, whichever was named.
+	info, err := w.Calls.Latest(bounded, &messages.CallQuery{Id: reply.GetCall().GetCall().GetId()}, position)
+	return rpc.Respond(info, rpc.Annotate(ctx, err, op, "workflow "+text))
+}
+
+// Rerun runs a workflow that has ended again, as a new one. Its tree is read anew: sockets
+// may have changed meanwhile.
+func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error) {
+	const op = "rerun"
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	m, subject := request.Msg, "workflow "+request.Msg.Id
+	owner, err := rpc.Owner(m.Owner, request.Header())
+	if err != nil {
+		return nil, err
+	}
+	key, err := rpc.Key(op, m.Key)
+	if err != nil {
+		return nil, err
+	}
+	id, err := w.Calls.ParseID(bounded, op, m.Id)
+	if err != nil {
+		return nil, err
+	}
+	old, _, err := w.Calls.Whole(bounded, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, nil)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	start, err := w.again(bounded, op, subject, old, m)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	home, c := id.Partition(), start.Call
+	c.Id, c.Owner, c.Priority, c.Tracking, c.Parent = messages.NewCallID(key, home, 0).Bytes(), owner, old.Priority, old.Tracking, id.Bytes()
+	if m.From == "" && m.Data == nil {
+		start.Once = w.cluster.Level() >= messages.LevelOnce
+		if err := w.refuseInner(bounded, op, subject, old); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
+	c.Content = target.Fingerprint(m.Id+m.From+strconv.FormatBool(m.SameCode), &messages.Arguments{Positional: append(c.Arguments.Positional, []byte(m.GetData()))})
+	enqueued, position, err := w.startAt(bounded, home, start, false)
+	if refused := new(messages.Error); errors.As(err, &refused) && refused.Subject == subject {
+		told := *refused
+		told.Op = op
+		return nil, &told
+	} else if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	warning, err := w.Calls.DropLetterOf(bounded, old)
+	if err != nil {
+		// The same key finds the rerun again, and comes here again.
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "it runs again as workflow %s, but may still be a dead letter: %s", calls.IDText(c.Id), reasonOf(err)).
+			WithHint("send it again with the same key, or drop the letter: `flowcli ls dead` shows it")
+	}
+	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
+		Dropped: enqueued.GetDropped(), Position: position, Warning: strings.TrimSpace(warning + "\n" + w.savedSince(bounded, old))}, nil)
+}
+
+// again makes the command that runs a workflow again.
+func (w *Workflows) again(ctx context.Context, op, subject string, old *messages.Call, m *messages.RerunRequest) (*messages.StartWorkflow, error) {
+	given := old.GetArguments().GetPositional()
+	switch {
+	case old.Step != nil && !old.Step.Answers:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it is part %s of workflow %s", old.Step.Path, calls.IDText(old.Flowparent)).
+			WithHint("name that, and this part with --from of flowcli, from of the API")
+	case old.Socket != messages.WorkflowSocket:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it is a call of socket %s, and no workflow", old.Name)
+	case old.Finished == 0:
+		return nil, messages.Errorf(messages.Conflict, op, subject, "it has not ended").WithHint("`flowcli workflow cancel` ends it")
+	case old.Step.GetLoop().GetPassed() && m.From == "":
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it is round %d of a loop, and the next took its place", old.Step.Loop.Round).
+			WithHint("flowcli rerun %s goes on where the loop failed", calls.IDText(old.Step.Loop.Call))
+	case old.State == messages.CallState_FINISHED && m.From == "":
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it has finished: nothing is left to run").WithHint("name the part to begin with: --from of flowcli, from of the API; root is all of it")
+	}
+	var input []byte
+	if len(given) > 1 {
+		input = given[1]
+	}
+	start, err := w.startOf(ctx, given[0], input, messages.Unavailable)
+	if err != nil {
+		return nil, wrongTree(start.GetName(), err)
+	}
+	start.Name, start.Rerun = old.Name, &messages.Rerun{Of: old.Id, SameCode: m.SameCode}
+	from := m.From
+	if m.Data != nil {
+		if start.Rerun.Input, err = spread.Value([]byte(m.GetData())); err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("data is JSON text")
+		}
+		if from == "" {
+			from = old.GetError().GetPath() // where it failed
+		}
+	}
+	if from != "" || m.Data != nil {
+		if start.Rerun.From, err = tree.PlacesOf(start.Parts, from); err != nil {
+			return nil, wrongTree(start.Name, err)
+		}
+	}
+	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !tree.UsesInput(start.Parts, at[0].Part) {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%s has all its arguments in the tree, and would not get the value", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
+			WithHint("for other arguments send another tree, or call the function again that answered with this one")
+	}
+	if m.Data == nil {
+		if err := w.givenBefore(ctx, start, old); err != nil {
+			return nil, err
+		}
+	}
+	if err := w.keepSkipped(ctx, op, subject, start, old); err != nil {
+		return nil, err
+	}
+	return start, comesInFirst(start)
+}

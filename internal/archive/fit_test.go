@@ -1,0 +1,182 @@
+package archive
+
+import (
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/messages"
+)
+
+// first is the seed of the first history, so that one can look where nobody has looked.
+var first = flag.Uint64("first", 0, "seed of the first history")
+
+// step is an entry of a group's log in a made-up history.
+type step struct {
+	send  messages.GroupID // a message to this group is put
+	apply *outbox.Message  // one is applied; To is who has sent it
+	drop  *outbox.Message  // one is known to be applied
+}
+
+// take is the state machine of the history. What a group has applied it keeps.
+func (s step) take(tx kv.Tx) {
+	switch {
+	case s.apply != nil:
+		if fresh, err := outbox.Accept(tx, s.apply.To, s.apply.Seq); err != nil {
+			panic(err)
+		} else if fresh {
+			tx.Set(applied(s.apply.To, s.apply.Seq), s.apply.Command.Body)
+		}
+	case s.drop != nil:
+		outbox.Drop(tx, s.drop.To, s.drop.Seq)
+	default:
+		body := binary.BigEndian.AppendUint64(nil, outbox.Last(tx, s.send)+1)
+		outbox.Put(tx, s.send, messages.Command{Type: messages.CommandTick, Body: body})
+	}
+}
+
+func applied(from messages.GroupID, seq uint64) []byte {
+	return fmt.Appendf(nil, "got/%d/%d", from, seq)
+}
+
+// history is a group as it goes on, and as it is copied at some moment.
+type history struct {
+	now  *kv.Map
+	copy *kv.Map
+	log  []step // since the copy
+	at   int    // how many of those the copy has gone on by
+}
+
+func (h *history) do(s step) {
+	s.take(h.now)
+	if h.copy != nil {
+		h.log = append(h.log, s)
+	}
+}
+
+func (h *history) View(read func(kv.View) error) error { return read(h.copy) }
+
+func (h *history) Next() (bool, error) {
+	if h.at == len(h.log) {
+		return false, nil
+	}
+	h.log[h.at].take(h.copy)
+	h.at++
+	return true, nil
+}
+
+// live lets something happen: a message is sent, arrives (perhaps again), or its sender hears of that.
+func live(groups []*history, random *rand.Rand) {
+	from := random.IntN(len(groups))
+	to := (from + 1 + random.IntN(len(groups)-1)) % len(groups)
+	sender, receiver := groups[from], groups[to]
+	switch random.IntN(3) {
+	case 0:
+		sender.do(step{send: messages.GroupID(to)})
+	case 1:
+		next := outbox.AppliedFrom(receiver.now, messages.GroupID(from)) + uint64(random.IntN(2))
+		for m := range outbox.PendingTo(sender.now.Clone(), messages.GroupID(to)) {
+			if m.Seq == next {
+				receiver.do(step{apply: &outbox.Message{To: messages.GroupID(from), Seq: m.Seq, Command: m.Command}})
+			}
+		}
+	case 2:
+		if known := outbox.AppliedFrom(receiver.now, messages.GroupID(from)); known > outbox.AcknowledgedTo(sender.now, messages.GroupID(to)) {
+			sender.do(step{drop: &outbox.Message{To: messages.GroupID(to), Seq: known}})
+		}
+	}
+}
+
+// TestGroupsCopiedAtDifferentMomentsFit lets groups send each other messages, copies them one after
+// the other meanwhile, lets the copies go on until they fit, and delivers what they have not
+// delivered. Then each has applied just what the others have sent by their states, each message once.
+func TestGroupsCopiedAtDifferentMomentsFit(t *testing.T) {
+	fitted, entries := 0, 0
+	const rounds = 1000
+	for seed := *first; seed < *first+rounds; seed++ {
+		random := rand.New(rand.NewPCG(seed, 29))
+		groups := make([]*history, 2+random.IntN(3))
+		for i := range groups {
+			groups[i] = &history{now: kv.NewMap()}
+		}
+		for range random.IntN(60) {
+			live(groups, random)
+		}
+		for _, i := range random.Perm(len(groups)) {
+			groups[i].copy = groups[i].now.Clone()
+			for range random.IntN(50) {
+				live(groups, random)
+			}
+		}
+		all := make([]Group, len(groups))
+		for i, g := range groups {
+			all[i] = g
+		}
+		left, err := Fit(all)
+		if err != nil || len(left) > 0 {
+			t.Fatalf("history %d: %v, %v", seed, left, err)
+		}
+		gone := 0
+		for _, g := range groups {
+			gone += g.at
+		}
+		if gone == 0 {
+			fitted++
+		}
+		entries += gone
+		if err := settle(groups); err != nil {
+			t.Fatalf("history %d: %v", seed, err)
+		}
+	}
+	t.Logf("of %d histories %d fitted as they were copied; the others went on by %.1f entries on average", rounds, fitted, float64(entries)/float64(rounds-fitted))
+	if fitted > rounds/2 {
+		t.Errorf("%d of %d histories had nothing to fit: they show too little", fitted, rounds)
+	}
+}
+
+// settle delivers what the copies still hold, and compares what was sent with what was applied.
+func settle(groups []*history) error {
+	for from, sender := range groups {
+		for to, receiver := range groups {
+			for m := range outbox.PendingTo(sender.copy.Clone(), messages.GroupID(to)) {
+				fresh, err := outbox.Accept(receiver.copy, messages.GroupID(from), m.Seq)
+				if err != nil {
+					return err
+				}
+				if fresh {
+					receiver.copy.Set(applied(messages.GroupID(from), m.Seq), m.Command.Body)
+				}
+			}
+			sent := outbox.Last(sender.copy, messages.GroupID(to))
+			for seq := uint64(1); seq <= sent+1; seq++ {
+				if _, got := receiver.copy.Get(applied(messages.GroupID(from), seq)); got != (seq <= sent) {
+					return fmt.Errorf("group %d has sent %d messages to group %d; that %d was applied is %v", from, sent, to, seq, got)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// TestWhatNoLogMendsIsTold takes the logs away.
+func TestWhatNoLogMendsIsTold(t *testing.T) {
+	a, b := &history{now: kv.NewMap(), copy: kv.NewMap()}, &history{now: kv.NewMap(), copy: kv.NewMap()}
+	for range 3 {
+		outbox.Put(a.copy, 1, messages.Command{})
+	}
+	outbox.Drop(a.copy, 1, 2)
+	for seq := range uint64(4) {
+		if _, err := outbox.Accept(a.copy, 1, seq+1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	left, err := Fit([]Group{a, b})
+	want := []Misfit{{From: 0, To: 1, Lost: 2}, {From: 1, To: 0, Unsent: 4}}
+	if err != nil || fmt.Sprint(left) != fmt.Sprint(want) {
+		t.Errorf("got %v, %v; want %v", left, err, want)
+	}
+}

@@ -1,0 +1,39 @@
+package restore
+
+import (
+	"bufio"
+	"errors"
+	"os"
+
+	"github.com/elasticcode/flow/internal/archive"
+)
+
+// File restores a backup from a file; of a directory the latest that had begun by o.At, with its log. The log of
+// a file that is named counts if o.At is given.
+func File(name string, o Options) (r Restored, err error) {
+	info, err := os.Stat(name)
+	if err != nil {
+		return r, errors.Unwrap(err)
+	}
+	follows := info.IsDir() || !o.At.IsZero()
+	if info.IsDir() {
+		if name, err = archive.Latest(name, o.At); err != nil {
+			return r, err
+		}
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return r, errors.Unwrap(err)
+	}
+	defer file.Close()
+	if follows {
+		log, err := os.Open(archive.LogOf(name))
+		if err == nil {
+			defer log.Close()
+			o.Log = bufio.NewReaderSize(log, 1<<20)
+		} else if !errors.Is(err, os.ErrNotExist) {
+			return r, err
+		}
+	}
+	return Restore(file, o)
+}

@@ -1,0 +1,91 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// goOn lets the groups go on by the log that was kept behind the backup, up to a moment, and on until they fit each
+// other. Each piece of the log says up to which entries it has what all groups had committed: beyond
+// that one group may know of messages that another's log does not have yet. Clocks of nodes do not tell that. Pieces
+// by nodes of earlier releases have nothing better than when they were begun.
+func (b *bench) goOn(log io.Reader, at time.Time, keep func(keys string) error) error {
+	until := at.UnixMicro()
+	if at.IsZero() {
+		until = 1 << 62
+	}
+	fits := false
+	err := archive.Pieces(log, func(piece *archive.Reader) (more bool, err error) {
+		h := piece.Header
+		if h.Network != b.header.Network && b.known > 0 {
+			return false, nil // earlier releases went on with the network that was restored in its place
+		}
+		b.known = max(b.known, h.Began)
+		if h.Network != b.header.Network || h.Groups != b.header.Groups || len(h.After) == 0 {
+			return false, fmt.Errorf("read log of a backup: a piece of it goes on from another backup: %w", archive.ErrDamaged)
+		}
+		for {
+			r, err := piece.Next()
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			if err != nil {
+				return false, err
+			}
+			if r.Entry != nil {
+				b.groups[r.Group].entries = append(b.groups[r.Group].entries, *r.Entry)
+			}
+		}
+		if err := keep(piece.Keys); err != nil {
+			return false, err
+		}
+		for i, g := range b.groups {
+			moment, last := min(until, h.Began), uint64(math.MaxUint64)
+			if len(h.Whole) > 0 {
+				moment, last = until, h.Whole[i]
+			}
+			if err := g.until(moment, last); err != nil {
+				return false, err
+			}
+		}
+		if h.Began <= until {
+			return true, nil
+		}
+		left, err := b.bring()
+		fits = len(left) == 0
+		return !fits, err
+	})
+	if err != nil || fits {
+		return err
+	}
+	return b.fit()
+}
+
+// until applies the entries up to a moment, in microseconds since 1970, and to the last one of which all is known.
+func (g *group) until(moment int64, last uint64) error {
+	for len(g.entries) > 0 && g.entries[0].Index <= last {
+		e, err := messages.DecodeEntry(g.entries[0].Data)
+		if err != nil {
+			return err
+		}
+		if e.Time > moment {
+			return nil
+		}
+		next := g.entries[0]
+		g.entries = g.entries[1:]
+		if next.Index <= g.replica.Applied() {
+			continue
+		}
+		if err := g.replica.Apply(raftstore.Entry(next)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

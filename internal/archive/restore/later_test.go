@@ -1,0 +1,136 @@
+package restore
+
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// piece adds to a backup's log what was committed behind some entries, and gives where the next one begins.
+func (w *world) piece(log *bytes.Buffer, after []uint64) (next []uint64) {
+	w.t.Helper()
+	return w.pieceOf(log, after, nil, time.Now())
+}
+
+// pieceOf adds one that a node with another clock has begun.
+func (w *world) pieceOf(log *bytes.Buffer, after, whole []uint64, began time.Time) (next []uint64) {
+	w.t.Helper()
+	var b bytes.Buffer
+	h := archive.Header{Network: "net", Name: "shop", Node: "old", Began: began.UnixMicro(), Groups: len(w.groups), After: after, Whole: whole}
+	file, err := archive.NewWriter(&b, h)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	for i, g := range w.groups {
+		next = append(next, g.Applied())
+		err = errors.Join(err, g.Entries(after[i], next[i], func(e raftstore.Entry) error { return file.Entry(messages.GroupID(i), archive.Entry(e)) }))
+	}
+	if err = errors.Join(err, file.Close(), archive.AppendPiece(log, b.Bytes())); err != nil {
+		w.t.Fatal(err)
+	}
+	return next
+}
+
+// TestBackToAMoment restores a network as it was at some moments of its log, the last piece of which was cut short.
+func TestBackToAMoment(t *testing.T) {
+	w := lived(t)
+	var file, log bytes.Buffer
+	after := make([]uint64, len(w.groups))
+	for i, g := range w.groups {
+		after[i] = g.Applied()
+	}
+	w.write(&file, unchanged) // with 7 calls
+	begins := time.Now()
+	w.enqueue("first")
+	between := time.Now()
+	w.enqueue("second")
+	after = w.piece(&log, after)
+	w.enqueue("third")
+	after = w.piece(&log, after)
+	whole := log.Len()
+	w.enqueue("lost")
+	w.piece(&log, after)
+	for name, test := range map[string]struct {
+		at    time.Time
+		log   []byte
+		calls int64
+	}{
+		"as the backup was":   {begins, log.Bytes(), 7},
+		"within a piece":      {between, log.Bytes(), 8},
+		"to the end":          {time.Time{}, log.Bytes(), 11},
+		"to a torn piece":     {time.Time{}, log.Bytes()[:log.Len()-1], 10},
+		"to a torn length":    {time.Time{}, log.Bytes()[:whole+3], 10},
+		"later than it knows": {time.Now().Add(time.Hour), log.Bytes(), 11},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, err := Restore(bytes.NewReader(file.Bytes()), Options{Dir: filepath.Join(t.TempDir(), "new"), Log: bytes.NewReader(test.log), At: test.at})
+			if err != nil || r.Calls.Total != test.calls {
+				t.Errorf("it has %d calls, want %d; %v", r.Calls.Total, test.calls, err)
+			}
+			if test.at.After(r.Known) != (name == "later than it knows") {
+				t.Errorf("it is known until %v, and was wanted as of %v", r.Known, test.at)
+			}
+		})
+	}
+	if _, err := Restore(bytes.NewReader(file.Bytes()), Options{Dir: filepath.Join(t.TempDir(), "new"), Log: bytes.NewReader(log.Bytes()), At: time.Unix(1_600_000_000, 0)}); !errors.Is(err, messages.NotFound) {
+		t.Errorf("before the backup: %v", err)
+	}
+	log.Bytes()[whole/2] ^= 1
+	if _, err := Restore(bytes.NewReader(file.Bytes()), Options{Dir: filepath.Join(t.TempDir(), "new"), Log: &log}); !errors.Is(err, archive.ErrDamaged) {
+		t.Errorf("a damaged log: %v", err)
+	}
+}
+
+// TestALogEndsWhereAnotherNetworkBegins: who followed one may have gone on with the one that was restored in its place.
+func TestALogEndsWhereAnotherNetworkBegins(t *testing.T) {
+	w := lived(t)
+	var file, log, other bytes.Buffer
+	after := make([]uint64, len(w.groups))
+	for i, g := range w.groups {
+		after[i] = g.Applied()
+	}
+	w.write(&file, unchanged) // with 7 calls
+	w.enqueue("known")
+	after = w.piece(&log, after)
+	piece, err := archive.NewWriter(&other, archive.Header{Network: "restored", Name: "shop", Groups: len(w.groups), Began: time.Now().UnixMicro(), After: after})
+	if err == nil {
+		err = errors.Join(piece.Close(), archive.AppendPiece(&log, other.Bytes()))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Restore(&file, Options{Dir: filepath.Join(t.TempDir(), "new"), Log: &log}); err != nil || r.Calls.Total != 8 {
+		t.Errorf("it has %d calls, want 8; %v", r.Calls.Total, err)
+	}
+}
+
+// TestToTheEndByAnyClock restores all that is known to be whole, and nothing beyond: another group's log may lack what led to that.
+func TestToTheEndByAnyClock(t *testing.T) {
+	w := lived(t)
+	var file, log bytes.Buffer
+	ends := func() (all []uint64) {
+		for _, g := range w.groups {
+			all = append(all, g.Applied())
+		}
+		return all
+	}
+	after := ends()
+	w.write(&file, unchanged) // with 7 calls
+	w.enqueue("known")
+	whole := ends()
+	w.enqueue("beyond")
+	for name, clock := range map[string]time.Duration{"behind": -time.Hour, "ahead": time.Hour} {
+		log.Reset()
+		w.pieceOf(&log, after, whole, time.Now().Add(clock))
+		r, err := Restore(bytes.NewReader(file.Bytes()), Options{Dir: filepath.Join(t.TempDir(), "new"), Log: &log})
+		if err != nil || r.Calls.Total != 8 {
+			t.Errorf("by a clock that is %s: %d calls, %v", name, r.Calls.Total, err)
+		}
+	}
+}

@@ -1,0 +1,323 @@
+// Package restore makes the data directory of a node from a backup, on which the node then
+// starts a network that goes on from there; and it tries whether a backup would do for that.
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+	"github.com/elasticcode/flow/raftstore/pebblekv"
+	"github.com/elasticcode/flow/raftstore/wallog"
+)
+
+// Ahead is how far the indices of a restored group are ahead of its copy, so that no position
+// or version that a client has kept lies ahead of the network.
+const Ahead = 1_000_000_000
+
+// work is where a data directory is made, within itself: as long as it is there the rest is not whole.
+const work = "restoring"
+
+// Options say what is made of a backup.
+type Options struct {
+	Dir    string           // the data directory: not there yet, or empty
+	Name   string           // of the node; empty: that of the node which wrote the backup
+	Now    func() time.Time // nil: time.Now
+	Logger *slog.Logger     // nil: none
+
+	Log io.Reader // what was committed behind the backup ("flowcli backup --follow"); nil: there is none
+	At  time.Time // to which the log is followed; zero: to its end
+}
+
+// Restored says what a data directory holds now.
+type Restored struct {
+	Header  archive.Header
+	Network string    // the new network's id
+	Node    string    // name of its node
+	As      time.Time // of the latest entry that is in it
+	Known   time.Time // the last moment of which the backup and its log tell: there is nothing in them while nothing happens
+	Calls   Calls
+}
+
+// Calls are how many there are.
+type Calls struct{ Total, Queued, Running int64 }
+
+// Restore makes a data directory of a backup. When it fails nothing of it stays.
+func Restore(from io.Reader, o Options) (r Restored, err error) {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if err := vacant(o.Dir); err != nil {
+		return r, err
+	}
+	file, err := archive.NewReader(from)
+	if err != nil {
+		return r, err
+	}
+	defer file.Close()
+	if len(file.Header.After) > 0 {
+		return r, errNoStates
+	}
+	if began := file.Header.Time(); !o.At.IsZero() && o.At.Before(began) {
+		return r, messages.Errorf(messages.NotFound, "restore", file.Header.Name, "this backup is as of %s, and the network is wanted as of %s", began.UTC().Format(time.RFC3339), o.At.UTC().Format(time.RFC3339)).
+			WithHint("an earlier backup leads there")
+	}
+	dir := filepath.Join(o.Dir, work)
+	if err := os.RemoveAll(dir); err != nil {
+		return r, err
+	}
+	_, there := os.Stat(o.Dir)
+	defer func() {
+		if err != nil {
+			os.RemoveAll(dir)
+			if there != nil {
+				os.Remove(o.Dir)
+			}
+		}
+	}()
+	name := o.Name
+	if name == "" {
+		name = file.Header.Node
+	}
+	self, err := identity.Open(dir, name, name)
+	if err != nil {
+		return r, err
+	}
+	defer self.Close()
+	b, err := begin(dir, self.Identity().Node, file.Header, o.Logger)
+	if err != nil {
+		return r, err
+	}
+	r = Restored{Header: file.Header, Network: uuid.NewString(), Node: name}
+	if err = b.read(file); err == nil {
+		err = trust.KeepKeys(dir, file.Keys)
+	}
+	switch {
+	case err != nil:
+	case o.Log != nil:
+		err = b.goOn(o.Log, o.At, func(keys string) error { return trust.KeepKeys(dir, keys) })
+	default:
+		err = b.fit()
+	}
+	if err == nil {
+		r.As, r.Known = b.latest(), time.UnixMicro(max(b.known, file.Header.Began))
+		r.Calls, err = b.calls()
+	}
+	if err == nil {
+		err = b.found(self, r.Network, o.Now())
+	}
+	if err = errors.Join(err, b.close()); err != nil {
+		return r, err
+	}
+	if err := self.SetNetwork(r.Network); err != nil {
+		return r, err
+	}
+	return r, settle(o.Dir)
+}
+
+// vacant refuses a directory that holds something, but for what every file system has, and
+// what an attempt that failed has left.
+func vacant(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return messages.Errorf(messages.Invalid, "restore", dir, "%v", err).WithHint("choose another with --data")
+	}
+	for _, e := range entries {
+		if e.Name() != work && e.Name() != "lost+found" {
+			return messages.Errorf(messages.Conflict, "restore", dir, "it is not empty: it holds %s", e.Name()).
+				WithHint("choose another directory with --data, or move this one aside")
+		}
+	}
+	return nil
+}
+
+// settle brings what was made to where a node looks for it. Who the node is comes last:
+// without that the directory is no node's.
+func settle(dir string) error {
+	from := filepath.Join(dir, work)
+	entries, err := os.ReadDir(from)
+	if err != nil {
+		return err
+	}
+	const last = "identity"
+	for _, e := range entries {
+		if e.Name() != last {
+			err = errors.Join(err, os.Rename(filepath.Join(from, e.Name()), filepath.Join(dir, e.Name())))
+		}
+	}
+	if err == nil {
+		err = syncDir(dir)
+	}
+	if err == nil {
+		err = os.Rename(filepath.Join(from, last), filepath.Join(dir, last))
+	}
+	if err == nil {
+		err = os.Remove(from)
+	}
+	return errors.Join(err, syncDir(dir))
+}
+
+func syncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// bench holds the groups while they are worked on.
+type bench struct {
+	header archive.Header
+	store  *raftstore.Store
+	groups []*group
+	gaps   bool  // between groups messages were lost
+	known  int64 // when the last piece of the log was begun; 0: there was none
+	closed bool
+}
+
+// begin opens an empty store in a directory.
+func begin(dir string, node messages.NodeID, h archive.Header, logger *slog.Logger) (*bench, error) {
+	state, err := pebblekv.Open(filepath.Join(dir, "state"), logger)
+	if err != nil {
+		return nil, err
+	}
+	b := &bench{header: h, groups: make([]*group, h.Groups)}
+	for i := range b.groups {
+		b.groups[i] = &group{id: messages.GroupID(i)}
+	}
+	b.store, err = raftstore.Open(raftstore.Config{Dir: dir, Node: node}, raftstore.Parts{KV: state, Logs: wallog.Logs{}, Now: time.Now, Logger: logger})
+	if err != nil {
+		return nil, errors.Join(err, state.Close())
+	}
+	return b, nil
+}
+
+func (b *bench) close() error {
+	if b.closed {
+		return nil
+	}
+	b.closed = true
+	var err error
+	for _, g := range b.groups {
+		err = errors.Join(err, g.close())
+	}
+	return errors.Join(err, b.store.Close(context.Background()))
+}
+
+// read takes in all that the file holds.
+func (b *bench) read(file *archive.Reader) error {
+	held := 0
+	for {
+		r, err := file.Next()
+		if errors.Is(err, io.EOF) {
+			return b.complete()
+		}
+		if err != nil {
+			return err
+		}
+		g := b.groups[r.Group]
+		if r.Entry != nil {
+			if held += len(r.Entry.Data); held > maxHeld {
+				return fmt.Errorf("read backup: its groups have more than %d bytes of entries: %w", maxHeld, archive.ErrDamaged)
+			}
+			g.entries = append(g.entries, *r.Entry)
+			continue
+		}
+		if err := g.install(b.store, file, r); err != nil {
+			return err
+		}
+	}
+}
+
+// maxHeld bounds the entries of a backup: those of the moments in which its states are copied.
+const maxHeld = 1 << 30
+
+func (b *bench) complete() error {
+	for _, g := range b.groups {
+		if g.replica == nil {
+			return fmt.Errorf("read backup: it lacks the state of %s: %w", g.id.Name(), archive.ErrDamaged)
+		}
+	}
+	return nil
+}
+
+// fit lets the groups go on until they fit each other.
+func (b *bench) fit() error {
+	left, err := b.bring()
+	if err != nil {
+		return err
+	}
+	for _, m := range left {
+		err = errors.Join(err, fmt.Errorf("%v: %w", m, archive.ErrDamaged))
+	}
+	return err
+}
+
+// bring does so as far as their entries lead, and gives what does not fit yet.
+func (b *bench) bring() ([]archive.Misfit, error) {
+	all := make([]archive.Group, len(b.groups))
+	for i, g := range b.groups {
+		all[i] = g
+	}
+	return archive.Fit(all)
+}
+
+// latest is the time of the latest entry that is in some group.
+func (b *bench) latest() time.Time {
+	latest := int64(0)
+	for _, g := range b.groups {
+		latest = max(latest, g.replica.Time())
+	}
+	return time.UnixMicro(latest)
+}
+
+func (b *bench) calls() (all Calls, err error) {
+	for _, g := range b.groups[1:] {
+		if e := g.count(&all); e != nil {
+			err = errors.Join(err, e)
+		}
+	}
+	return all, err
+}
+
+// found makes a network of the groups, which this node alone holds. If that is closed, the node makes a secret for it
+// when it starts, or takes the one that it is given: no backup has the one of before.
+func (b *bench) found(directory *identity.Directory, network string, now time.Time) error {
+	self, closed := directory.Identity(), false
+	info := &messages.NodeInfo{Id: string(self.Node), Name: self.Name, Boot: self.Boot, Version: messages.Version, FeatureLevel: messages.FeatureLevel}
+	err := b.groups[messages.Meta].replica.Change(Ahead, now, func(tx kv.Tx, index uint64, now int64) error {
+		closed = model.ReadAccess(tx).Closed
+		return model.Continue(tx, index, now, model.Successor{ID: network, Founder: info, Paused: b.header.Began > 0, BackupAt: b.header.Began, Again: b.gaps})
+	})
+	for _, g := range b.groups[1:] {
+		if err == nil {
+			err = g.endSessions(now)
+		}
+	}
+	for _, g := range b.groups {
+		if err == nil {
+			err = g.found()
+		}
+	}
+	if err == nil {
+		err = directory.SetClosing(closed)
+	}
+	return err
+}

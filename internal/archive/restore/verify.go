@@ -1,0 +1,121 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Verified says what a backup would give back.
+type Verified struct {
+	Header  archive.Header
+	As      time.Time // of the latest entry that is in it
+	Calls   Calls
+	Objects int
+	Entries int // that were applied, and led to what they had led the replicas to
+}
+
+// Verify restores a backup into a directory of its own below dir, which goes again, and looks
+// whether all that must hold there does. dir empty: that for temporary files.
+func Verify(from io.Reader, dir string, logger *slog.Logger) (v Verified, err error) {
+	return Look(from, dir, logger, func(messages.GroupID, kv.View) error { return nil })
+}
+
+// Look does the same, and shows the state of each group.
+func Look(from io.Reader, dir string, logger *slog.Logger, see func(messages.GroupID, kv.View) error) (v Verified, err error) {
+	file, err := archive.NewReader(from)
+	if err != nil {
+		return v, err
+	}
+	defer file.Close()
+	v.Header = file.Header
+	if len(file.Header.After) > 0 {
+		return v, errNoStates
+	}
+	dir, err = os.MkdirTemp(dir, "flow-verify-*")
+	if err != nil {
+		return v, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	b, err := begin(dir, "verify", file.Header, logger)
+	if err != nil {
+		return v, err
+	}
+	defer func() { err = errors.Join(err, b.close()) }()
+	if err = b.read(file); err != nil {
+		return v, err
+	}
+	v.Entries = b.waiting()
+	if err = errors.Join(b.fit(), b.finish()); err != nil {
+		return v, err
+	}
+	v.As = b.latest()
+	if v.Objects, err = b.show(see); err != nil {
+		return v, err
+	}
+	v.Calls, err = b.calls()
+	return v, err
+}
+
+var errNoStates = messages.Errorf(messages.Invalid, "read backup", "", "it goes on from another backup, and holds no states of its own")
+
+func (b *bench) waiting() (n int) {
+	for _, g := range b.groups {
+		n += len(g.entries)
+	}
+	return n
+}
+
+// finish applies what fitting has left: each entry must lead to what it had led the replicas to.
+func (b *bench) finish() error {
+	for _, g := range b.groups {
+		for {
+			if more, err := g.Next(); err != nil || !more {
+				if err != nil {
+					return err
+				}
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// show looks through the groups, and then shows them.
+func (b *bench) show(see func(messages.GroupID, kv.View) error) (objects int, err error) {
+	if objects, err = b.check(); err != nil {
+		return objects, err
+	}
+	for _, g := range b.groups {
+		if err := g.View(func(view kv.View) error { return see(g.id, view) }); err != nil {
+			return objects, err
+		}
+	}
+	return objects, nil
+}
+
+// check looks whether the invariants of all groups hold, and counts the objects.
+func (b *bench) check() (objects int, err error) {
+	for _, g := range b.groups {
+		e := g.View(func(view kv.View) error {
+			if g.id != messages.Meta {
+				return partition.Check(view)
+			}
+			objects = model.Objects(view)
+			return model.Check(view)
+		})
+		if e != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w: %w", g.id.Name(), e, archive.ErrDamaged))
+		}
+	}
+	return objects, err
+}

@@ -1,0 +1,162 @@
+package model
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// What a network says of access.
+const (
+	Open   = "open"   // everybody may do everything
+	Closed = "closed" // what they have the rights for
+)
+
+// Access is what the model says of who may do what.
+type Access struct {
+	Founded bool // else nothing is known yet
+	Closed  bool
+	Users   []*messages.Object
+	Roles   []*messages.Object
+	Tokens  []*messages.Object
+}
+
+// AccessVersion is the index of the log's entry that changed what ReadAccess gives last; 0: none did.
+func AccessVersion(view kv.View) uint64 {
+	if value, ok := view.Get([]byte(accessChanged)); ok {
+		return binary.BigEndian.Uint64(value)
+	}
+	return 0
+}
+
+// ReadAccess reads all that decides about access.
+func ReadAccess(view kv.View) Access {
+	o := network(view)
+	return Access{
+		Founded: o != nil, Closed: o.GetNetwork().GetAccess() == Closed,
+		Users:  all(view, messages.Kind_KIND_USER),
+		Roles:  all(view, messages.Kind_KIND_ROLE),
+		Tokens: all(view, messages.Kind_KIND_TOKEN),
+	}
+}
+
+// noteAccess remembers that an object changed who may do what. nil: there was, or is, none.
+func (c *change) noteAccess(old, fresh *messages.Object) {
+	of := fresh
+	if of == nil {
+		of = old
+	}
+	switch of.Kind {
+	case messages.Kind_KIND_USER, messages.Kind_KIND_ROLE, messages.Kind_KIND_TOKEN:
+	case messages.Kind_KIND_NETWORK:
+		if old.GetNetwork().GetAccess() == fresh.GetNetwork().GetAccess() {
+			return
+		}
+	case messages.Kind_KIND_PROCESSOR:
+		if sameAccounts(old.GetProcessor(), fresh.GetProcessor()) || FeatureLevel(c) < messages.LevelAccounts {
+			return
+		}
+	default:
+		return
+	}
+	c.Set([]byte(accessChanged), binary.BigEndian.AppendUint64(nil, c.index))
+}
+
+// knowsAccess refuses what nodes of an earlier release would pass over.
+func (c *change) knowsAccess(op, name string) *messages.Error {
+	level := FeatureLevel(c)
+	if level >= messages.LevelAccess {
+		return nil
+	}
+	return messages.Errorf(messages.Unavailable, op, name, "the network is at feature level %d, and users need level %d", level, messages.LevelAccess).
+		WithHint("it rises when the last node runs a release that knows them")
+}
+
+func (c *change) checkUser(op string, o *messages.Object) *messages.Error {
+	if refusal := c.knowsAccess(op, o.Name); refusal != nil {
+		return refusal
+	}
+	u := o.GetUser()
+	u.Password = "" // it has no place in a log: nodes send a hash
+	for _, role := range u.Roles {
+		if named(c, messages.Kind_KIND_ROLE, role) == nil && !slices.Contains(messages.BuiltinRoles, role) {
+			return missing(c, op, o.Name, messages.Kind_KIND_ROLE, role)
+		}
+	}
+	return nil
+}
+
+func (c *change) checkRole(op string, o *messages.Object) *messages.Error {
+	if slices.Contains(messages.BuiltinRoles, o.Name) {
+		return messages.Errorf(messages.Conflict, op, o.Name, "each network has this role")
+	}
+	return c.knowsAccess(op, o.Name)
+}
+
+func (c *change) checkToken(op string, o *messages.Object) *messages.Error {
+	if refusal := c.knowsAccess(op, o.Name); refusal != nil {
+		return refusal
+	}
+	user := load(c, messages.Kind_KIND_USER, o.GetToken().User)
+	if user == nil {
+		return messages.Errorf(messages.NotFound, op, o.Name, "its user is not there")
+	}
+	tokens := referring(c, reference{user.Kind, user.Id}, messages.Kind_KIND_TOKEN)
+	ended := slices.DeleteFunc(slices.Clone(tokens), func(t *messages.Object) bool { return t.GetToken().Ends == 0 || t.GetToken().Ends > c.now })
+	switch {
+	case len(o.GetToken().Hash) != 32:
+		return messages.Errorf(messages.Invalid, op, o.Name, "its hash has %d bytes", len(o.GetToken().Hash))
+	case len(tokens)-len(ended) >= messages.MaxTokens:
+		return messages.Errorf(messages.Exhausted, op, o.Name, "%s has %d tokens, which is the most", user.Name, messages.MaxTokens).
+			WithHint("flowcli ls tokens shows them, and flowcli token revoke ends some")
+	}
+	for _, token := range ended { // or who logs in often could not one day
+		c.remove(token)
+	}
+	o.Owner = user.Name
+	return nil
+}
+
+// deleteUser removes a user with their tokens.
+func (c *change) deleteUser(o *messages.Object) {
+	c.removeReferring(reference{o.Kind, o.Id}, messages.Kind_KIND_TOKEN)
+	c.remove(o)
+}
+
+// deleteRole removes a role; with force also from those who have it.
+func (c *change) deleteRole(op string, o *messages.Object, force bool) *messages.Error {
+	var have []*messages.Object
+	for _, user := range all(c, messages.Kind_KIND_USER) {
+		if slices.Contains(user.GetUser().Roles, o.Name) {
+			have = append(have, user)
+		}
+	}
+	if len(have) > 0 && !force {
+		return messages.Errorf(messages.Conflict, op, o.Name, "users have it: %s", listed(namesOf(have))).
+			WithHint("use --force to take it from them")
+	}
+	for _, user := range have {
+		user.GetUser().Roles = slices.DeleteFunc(user.GetUser().Roles, func(role string) bool { return role == o.Name })
+		c.save(user)
+	}
+	c.remove(o)
+	return nil
+}
+
+// checkAccess refuses a change of the network's access that nodes of an earlier release would pass over.
+func (c *change) checkAccess(op string, o *messages.Object, m *messages.Update) *messages.Error {
+	if slices.Contains(m.Fields, apartField) {
+		if refusal := KnowsApart(c, op, o.Name); refusal != nil {
+			return refusal
+		}
+	}
+	if !slices.Contains(m.Fields, accessField) {
+		return nil
+	}
+	if access := o.GetNetwork().Access; access != Open && access != Closed {
+		return messages.Errorf(messages.Invalid, op, o.Name, "access %q: it is open or closed", access)
+	}
+	return c.knowsAccess(op, o.Name)
+}

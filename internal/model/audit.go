@@ -1,0 +1,134 @@
+package model
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Bounds of what is remembered of changes.
+const (
+	maxAudited  = 100_000
+	auditedLife = int64(90 * 24 * time.Hour / time.Microsecond)
+	auditedOnce = 4 // records that go, at the most, when one comes
+)
+
+// audited notes who has made a change, unless it was refused.
+func (c *change) audited(by *messages.By, m proto.Message, refusal *messages.Error) *messages.Error {
+	if refusal == nil {
+		c.audit(by, m)
+	}
+	return refusal
+}
+
+// audit notes who has made a change, in the entry of the log that made it. What changes nothing, as
+// a proposal that is sent again, leaves no record.
+func (c *change) audit(by *messages.By, m proto.Message) {
+	if FeatureLevel(c) < messages.LevelAudit {
+		return
+	}
+	r := &messages.Audited{Index: c.index, Place: c.nextRecord(), Time: c.now, User: by.GetUser(), Token: by.GetToken(), Address: by.GetAddress(), Node: by.GetNode()}
+	o := c.reply.Object
+	switch m := m.(type) {
+	case *messages.Create:
+		if o.GetVersion() != c.index {
+			return
+		}
+		r.Verb, r.Kind, r.Name = "add", m.GetObject().GetKind(), m.GetObject().GetName()
+	case *messages.Update:
+		if o.GetVersion() != c.index || m.Kind == messages.Kind_KIND_TOKEN && by == nil { // a token that was used is nobody's change
+			return
+		}
+		r.Verb, r.Kind, r.Name, r.Fields = "update", m.Kind, m.Name, fieldsOf(m)
+	case *messages.Delete:
+		r.Verb, r.Kind, r.Name = "delete", m.Kind, m.Name
+	default:
+		return
+	}
+	if o != nil {
+		r.Name, r.Id = o.Name, o.Id
+	}
+	if FeatureLevel(c) >= messages.LevelVersions && (r.Verb == "add" || slices.Contains(r.Fields, "resolved_commit")) {
+		r.Commit = o.GetProcessor().GetResolvedCommit()
+	}
+	c.Set(auditKey(r.Index, r.Place), encode(r))
+	c.forgetRecords()
+}
+
+// fieldsOf gives the names of what an update changes, without the class that its kind says.
+func fieldsOf(m *messages.Update) (fields []string) {
+	for _, field := range m.Fields {
+		if _, rest, ok := strings.Cut(field, "."); ok {
+			field = rest
+		}
+		fields = append(fields, field)
+	}
+	slices.Sort(fields)
+	return slices.Compact(fields)
+}
+
+// nextRecord counts the records of one entry.
+func (c *change) nextRecord() uint32 {
+	if c.together == nil {
+		return 0
+	}
+	c.together.records++
+	return c.together.records
+}
+
+// forgetRecords drops the oldest records, when there are too many or they are too old: a few at a time.
+func (c *change) forgetRecords() {
+	n := uint64(1)
+	if value, ok := c.Get([]byte(auditCount)); ok {
+		n += binary.BigEndian.Uint64(value)
+	}
+	var old [][]byte
+	for k, value := range c.Scan([]byte(audits), kv.PrefixEnd([]byte(audits))) {
+		if len(old) == auditedOnce || n-uint64(len(old)) <= maxAudited && c.now-decodeAudited(k, value).Time < auditedLife {
+			break
+		}
+		old = append(old, slices.Clone(k))
+	}
+	for _, key := range old {
+		c.Delete(key)
+	}
+	c.Set([]byte(auditCount), binary.BigEndian.AppendUint64(nil, n-uint64(len(old))))
+}
+
+func decodeAudited(key, value []byte) *messages.Audited {
+	r := new(messages.Audited)
+	if err := proto.Unmarshal(value, r); err != nil {
+		panic(fmt.Sprintf("model: the record at %q is malformed: %v", key, err))
+	}
+	return r
+}
+
+// Audit gives who changed what, the latest first: up to so many records that a request asks for, behind
+// a key that it gave before (nil: from the latest). next is nil when there are no more.
+func Audit(view kv.View, m *messages.ListAuditRequest, behind []byte, rows int) (found []*messages.Audited, next []byte) {
+	end := kv.PrefixEnd([]byte(audits))
+	if behind != nil {
+		end = behind
+	}
+	for k, value := range view.ScanBack([]byte(audits), end) {
+		r := decodeAudited(k, value)
+		if r.Time < m.Since {
+			break
+		}
+		if m.User != "" && m.User != r.User || m.Kind != messages.Kind_KIND_UNSPECIFIED && m.Kind != r.Kind || m.Name != "" && m.Name != r.Name && m.Name != r.Id {
+			continue
+		}
+		if len(found) == rows {
+			return found, next
+		}
+		found, next = append(found, r), slices.Clone(k)
+	}
+	return found, nil
+}

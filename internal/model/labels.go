@@ -1,0 +1,64 @@
+package model
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model/placement"
+	"github.com/elasticcode/flow/messages"
+)
+
+// KnowsLabels refuses needs as long as some nodes may not know them.
+func KnowsLabels(view kv.View, op, subject string) *messages.Error {
+	if level := FeatureLevel(view); level < messages.LevelLabels {
+		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, and processors need labels from level %d on", level, messages.LevelLabels).
+			WithHint("flowcli upgrade check says which nodes are older")
+	}
+	return nil
+}
+
+// checkNeeds refuses labels that no node can have. That none has them now is no reason: one may come.
+// Below LevelLabels they mean nothing, as to nodes of before.
+func (c *change) checkNeeds(op string, o *messages.Object) *messages.Error {
+	if FeatureLevel(c) < messages.LevelLabels {
+		return nil
+	}
+	return messages.CheckLabels(op, o.Name, o.GetProcessor().Needs)
+}
+
+// needsOf gives the labels that count.
+func needsOf(view kv.View, o *messages.Object) []string {
+	if FeatureLevel(view) < messages.LevelLabels {
+		return nil
+	}
+	return o.GetProcessor().GetNeeds()
+}
+
+// whyNoLabels says why no node that is up has the labels that a processor needs; empty: one has.
+func whyNoLabels(view kv.View, o *messages.Object) string {
+	needs, pin := needsOf(view, o), o.GetProcessor().GetHostname()
+	if len(needs) == 0 {
+		return ""
+	}
+	var away []string
+	for _, node := range all(view, messages.Kind_KIND_NODE) {
+		switch {
+		case !placement.HasAll(node.GetNode().Labels, needs):
+			if node.Name == pin {
+				return fmt.Sprintf("node %s, to which it is pinned, does not have %s", pin, strings.Join(needs, " and "))
+			}
+		case pin != "" && node.Name != pin:
+		case node.Status == Up && node.Enabled:
+			return ""
+		case node.Status == Up:
+			away = append(away, node.Name+" is not enabled")
+		default:
+			away = append(away, node.Name+" is down")
+		}
+	}
+	if len(away) > 0 {
+		return fmt.Sprintf("no node that it may use has %s: %s", strings.Join(needs, " and "), strings.Join(away, ", "))
+	}
+	return fmt.Sprintf("no node has %s: start one with --label %s", strings.Join(needs, " and "), strings.Join(needs, " --label "))
+}

@@ -1,0 +1,107 @@
+package model
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// FeatureLevel is what the nodes of the network may make use of.
+func FeatureLevel(view kv.View) uint32 { return network(view).GetNetwork().GetFeatureLevel() }
+
+// NextFeatureLevel gives the level that the network can be raised to, now that all
+// its nodes support it: those that are down too, for they are to come back.
+func NextFeatureLevel(view kv.View) (level uint32, raise bool) {
+	for i, o := range all(view, messages.Kind_KIND_NODE) {
+		if supported := o.GetNode().FeatureLevel; i == 0 || supported < level {
+			level = supported
+		}
+	}
+	return level, level > FeatureLevel(view)
+}
+
+// DayToGoBack is how long a network stays at its level after the last node has changed, in
+// microseconds: until then each node can go back to the release before.
+const DayToGoBack = int64(24 * time.Hour / time.Microsecond)
+
+// LevelDue gives the level that the network comes to by itself, and when: 0 is at once. A network that
+// was just founded, and those of a level that did not note when nodes changed, do not wait. ok is
+// false if there is none.
+func LevelDue(view kv.View) (level uint32, due int64, ok bool) {
+	level, ok = NextFeatureLevel(view)
+	if !ok || FeatureLevel(view) < messages.LevelPause {
+		return level, 0, ok
+	}
+	for _, o := range all(view, messages.Kind_KIND_NODE) {
+		due = max(due, o.GetNode().LevelSince+DayToGoBack)
+	}
+	return level, due, true
+}
+
+// raiseLevel raises the network's level, and tells all partitions.
+func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
+	const op = "raise feature level"
+	o := network(c)
+	c.reply.Object = o
+	if m.Level <= o.GetNetwork().FeatureLevel {
+		return nil
+	}
+	for _, node := range all(c, messages.Kind_KIND_NODE) {
+		if supported := node.GetNode().FeatureLevel; supported < m.Level {
+			return messages.Errorf(messages.Conflict, op, o.Name, "node %s, which is %s, supports levels up to %d, not %d", node.Name, node.Status, supported, m.Level).
+				WithHint("start it with a newer version, or delete it if it does not come back")
+		}
+	}
+	c.noteEarlierLog(o.GetNetwork().FeatureLevel, m.Level)
+	o.GetNetwork().FeatureLevel = m.Level
+	c.save(o)
+	for p := messages.Meta + 1; p <= messages.GroupID(o.GetNetwork().Partitions); p++ {
+		c.send(p, &messages.SetFeatureLevel{Level: m.Level})
+	}
+	if counted(c, kindCount(messages.Kind_KIND_SINK)) > 0 {
+		c.configureWorkflows()
+	}
+	c.rewiredAll(nil) // what is told of plugs may depend on the level
+	for _, processor := range all(c, messages.Kind_KIND_PROCESSOR) {
+		c.configureProcessor(processor)
+	}
+	c.place()
+	return nil
+}
+
+// checkLevel refuses a node that cannot follow the network.
+func (c *change) checkLevel(op string, info *messages.NodeInfo) *messages.Error {
+	if level := FeatureLevel(c); info.FeatureLevel < level {
+		return Outdated(op, info, level)
+	}
+	return nil
+}
+
+// Outdated is the refusal of a node whose build cannot follow its network.
+func Outdated(op string, info *messages.NodeInfo, level uint32) *messages.Error {
+	return messages.Errorf(messages.Denied, op, info.GetName(), "the network is at feature level %d, and this node, version %s, supports levels up to %d", level, info.GetVersion(), info.GetFeatureLevel()).
+		WithHint("start it with the version that the other nodes run: a network's level never falls")
+}
+
+// supports says that a command which was carried out demands more than this build
+// can do: its replica must stop, since what follows may be nothing that it knows.
+func (machine Machine) supports(m proto.Message) error {
+	if raised, ok := m.(*messages.RaiseFeatureLevel); ok && raised.Level > machine.Supports {
+		return fmt.Errorf("the network is at feature level %d, and this build supports levels up to %d: start a newer one", raised.Level, machine.Supports)
+	}
+	return nil
+}
+
+// levels: no node supports less than the network is at.
+func (k checker) levels() error {
+	for _, o := range all(k.view, messages.Kind_KIND_NODE) {
+		if level := FeatureLevel(k.view); o.GetNode().FeatureLevel < level {
+			return fmt.Errorf("node %s supports feature levels up to %d, and the network is at %d", o.Name, o.GetNode().FeatureLevel, level)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,77 @@
+package model
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Bounds of the network's list of repositories.
+const (
+	maxRepositories   = 256
+	maxRepositoryText = 4096 // bytes of a pattern with its host's keys
+)
+
+// oneHost is the beginning of a pattern that names its protocol and its host in full.
+var oneHost = regexp.MustCompile(`^(?i:(https|ssh)://[^/*]+/|[^/*:@]+@[^/*:]+:)`)
+
+// Repositories gives where code may come from, and where not.
+func Repositories(view kv.View) []*messages.Repository {
+	return network(view).GetNetwork().GetRepositories()
+}
+
+func (c *change) checkRepositories(list []*messages.Repository) *messages.Error {
+	const op = "add repository"
+	if len(list) > maxRepositories {
+		return messages.Errorf(messages.Exhausted, op, "", "the list would have %d patterns, and %d are the most", len(list), maxRepositories)
+	}
+	for _, r := range list {
+		if refusal := CheckRepository(r); refusal != nil {
+			return refusal
+		}
+		if r.Secret != "" && named(c, messages.Kind_KIND_SECRET, r.Secret) == nil {
+			return missing(c, op, r.Pattern, messages.Kind_KIND_SECRET, r.Secret)
+		}
+	}
+	return nil
+}
+
+// CheckRepository refuses what cannot stand in the list. Nodes ask before they propose it, since a pattern with a password
+// must not reach the log.
+func CheckRepository(r *messages.Repository) *messages.Error {
+	pattern, given := withoutCredentials(r.GetPattern())
+	invalid := func(reason, hint string) *messages.Error {
+		return messages.Errorf(messages.Invalid, "add repository", fmt.Sprintf("%.200s", pattern), "%s", reason).WithHint("%s", hint)
+	}
+	scheme, _, isURL := strings.Cut(strings.ToLower(pattern), "://")
+	deployKey := r.GetSecret() != "" && scheme != "https"
+	switch {
+	case given != "":
+		return invalid("the pattern holds credentials", "keep NAME:TOKEN with flowcli add secret, and name that with --secret")
+	case pattern == "" || pattern != strings.TrimSpace(pattern) || isURL && !slices.Contains([]string{"https", "ssh", "file", "*"}, scheme):
+		return invalid("no repository has such an address", "write it like https://git.example/team/*, git@git.example:team/* or /srv/git/*")
+	case len(pattern)+len(r.HostKey) > maxRepositoryText:
+		return invalid(fmt.Sprintf("it has more than %d bytes", maxRepositoryText), "one key of the host is enough")
+	case r.Deny && r.Secret != "":
+		return invalid("what is denied needs no credentials", "leave out --secret or --deny")
+	case r.Secret != "" && !oneHost.MatchString(pattern):
+		return invalid("credentials are for one host", "name it in full: https://git.example/team/*, or git@git.example:team/*")
+	case deployKey != (r.HostKey != ""):
+		return invalid("over ssh, and only there, a secret goes with the host's key", `give both: --secret NAME --host-key "$(ssh-keyscan HOST)"`)
+	}
+	return nil
+}
+
+// repositoriesWith gives the patterns that have a secret as their credentials.
+func repositoriesWith(view kv.View, secret string) (patterns []string) {
+	for _, r := range Repositories(view) {
+		if r.Secret == secret {
+			patterns = append(patterns, r.Pattern)
+		}
+	}
+	return patterns
+}

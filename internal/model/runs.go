@@ -1,0 +1,199 @@
+package model
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/topic"
+)
+
+// Which inputs of a gate are joined by run.
+//
+// Where an order goes two ways and comes together again, the two ways end in
+// another order than they began, and joining the oldest of each would mix two
+// orders. So inputs that have a common source, a socket whose calls lead to each of
+// them, are joined by run. What has none comes from runs of its own, and is joined
+// first in, first out.
+
+// Values of Socket.correlate.
+const (
+	byTracking = "tracking"
+	byNothing  = "none"
+)
+
+// input is what a gate waits for: the plugs that fill it.
+type input struct {
+	key   string // the argument's name; with wait the plug's id
+	plugs []*messages.Object
+}
+
+// runOf gives what is joined by run with a plug's messages at the gate it leads to; 0: nothing is.
+func (w *wires) runOf(p *messages.Object) uint32 {
+	w.groupRuns(p.GetPlug().Target)
+	return w.run[p.Id]
+}
+
+// groupRuns numbers the inputs of a socket that are joined by run: w.run has the number of
+// each plug that fills one. It needs to know the same of sockets before it, but for those that
+// its calls lead back to: so it comes to an end.
+func (w *wires) groupRuns(id string) {
+	if !w.runs || w.grouped[id] {
+		return
+	}
+	w.grouped[id] = true
+	o := load(w.view, messages.Kind_KIND_SOCKET, id)
+	if o == nil {
+		return // a queue, from which messages come
+	}
+	to := w.of(id).to
+	inputs, alone := gateInputs(w.view, o, to)
+	switch correlate := o.GetSocket().GetCorrelate(); {
+	case len(inputs)+alone <= 1 || correlate == byTracking:
+		w.carried[id] = to
+	case correlate == "":
+		if carried := w.group(w.view, id, inputs); carried != nil {
+			w.carried[id] = carried
+		}
+	}
+}
+
+// gateInputs gives what the plugs of a socket fill of its gate, in the order in
+// which they were added, and how many arguments only callers fill. A socket
+// without a gate has one input: each message is a call.
+func gateInputs(view kv.View, o *messages.Object, plugs []*messages.Object) (inputs []input, alone int) {
+	gated := o.GetSocket().GetWait() || slices.ContainsFunc(plugs, func(p *messages.Object) bool { return p.GetPlug().Argument != "" })
+	if !gated {
+		return []input{{plugs: plugs}}, 0
+	}
+	var arguments []*messages.Object
+	if !o.GetSocket().GetWait() {
+		arguments = fillable(view, o.GetSocket().GetTask())
+	}
+	for _, p := range plugs {
+		key := p.GetPlug().Argument
+		switch {
+		case o.GetSocket().GetWait():
+			key = p.Id
+		case key == "" && len(arguments) > 0 && !takesMany(arguments[0]):
+			key = arguments[0].Name
+		}
+		at := slices.IndexFunc(inputs, func(in input) bool { return in.key == key })
+		if at < 0 {
+			at, inputs = len(inputs), append(inputs, input{key: key})
+		}
+		inputs[at].plugs = append(inputs[at].plugs, p)
+	}
+	for _, a := range arguments {
+		filled := slices.ContainsFunc(inputs, func(in input) bool { return in.key == a.Name })
+		if !filled && !a.GetArgument().HasDefault && !takesMany(a) {
+			alone++
+		}
+	}
+	return inputs, alone
+}
+
+func takesMany(a *messages.Object) bool {
+	kind := a.GetArgument().GetKind()
+	return kind == messages.ArgumentKind_VAR_POSITIONAL || kind == messages.ArgumentKind_VAR_KEYWORD
+}
+
+// group puts together the inputs of a gate that have a common source, the most
+// that share one first, and gives the plugs that fill those: a call has their run.
+func (w *wires) group(view kv.View, gate string, inputs []input) (carried []*messages.Object) {
+	from := w.sources(view, gate, inputs)
+	left := make([]bool, len(inputs)) // inputs that belong to no group yet
+	for i := range left {
+		left[i] = true
+	}
+	for number := uint32(1); ; number++ {
+		var most []int
+		for _, source := range slices.Sorted(maps.Keys(from)) {
+			shared := slices.DeleteFunc(slices.Clone(from[source]), func(i int) bool { return !left[i] })
+			if more := cmp.Compare(len(shared), len(most)); more > 0 || more == 0 && slices.Compare(shared, most) < 0 {
+				most = shared
+			}
+		}
+		if len(most) < 2 {
+			return carried
+		}
+		for _, i := range most {
+			left[i] = false
+			for _, p := range inputs[i].plugs {
+				w.run[p.Id] = number
+				if number == 1 {
+					carried = append(carried, p)
+				}
+			}
+		}
+	}
+}
+
+// sources gives which inputs of a gate the calls of each source lead to, in
+// ascending order. It looks back from all inputs at the same pace, and no further
+// than to a source that all have in common: in most networks that is near.
+func (w *wires) sources(view kv.View, gate string, inputs []input) map[string][]int {
+	from := map[string][]int{}
+	fronts := make([][]string, len(inputs))
+	for i, in := range inputs {
+		for _, p := range in.plugs {
+			fronts[i] = append(fronts[i], p.GetPlug().Source)
+		}
+	}
+	for common, going := false, true; going && !common; {
+		going = false
+		for i, front := range fronts {
+			fronts[i] = nil
+			for _, source := range front {
+				at, seen := slices.BinarySearch(from[source], i)
+				if seen {
+					continue
+				}
+				from[source] = slices.Insert(from[source], at, i)
+				common = common || len(from[source]) == len(inputs)
+				if source != gate { // what went through the gate belongs to another of its calls
+					fronts[i] = append(fronts[i], w.before(view, gate, source)...)
+				}
+			}
+			going = going || len(fronts[i]) > 0
+		}
+	}
+	return from
+}
+
+// before gives what the runs of a socket's calls come from: sockets, and the queue
+// that sends the same message to several.
+func (w *wires) before(view kv.View, gate, id string) (sources []string) {
+	var carried []*messages.Object
+	var known bool
+	if w.together(id, gate) { // not known without looking at this gate first
+		to := w.of(id).to
+		inputs, alone := gateInputs(view, load(view, messages.Kind_KIND_SOCKET, id), to)
+		carried, known = to, len(inputs)+alone <= 1
+	} else {
+		if !w.once {
+			w.groupRuns(id)
+		}
+		carried, known = w.carried[id]
+	}
+	if !known {
+		return nil
+	}
+	for _, p := range carried {
+		sources = append(sources, p.GetPlug().Source)
+	}
+	return append(sources, copies(view, id)...)
+}
+
+// copies names what a socket gets from its queue together with others: each
+// message of a fanout queue, of others what is sent to the same binding.
+func copies(view kv.View, id string) []string {
+	o := load(view, messages.Kind_KIND_SOCKET, id)
+	queue := load(view, messages.Kind_KIND_QUEUE, o.GetSocket().GetQueue())
+	if queue.GetQueue().GetQtype() == topic.Fanout {
+		return []string{queue.Id}
+	}
+	return []string{queue.GetId() + pathSeparator + cmp.Or(o.GetSocket().GetBinding(), o.GetName())}
+}

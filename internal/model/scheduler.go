@@ -1,0 +1,110 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model/placement"
+	"github.com/elasticcode/flow/messages"
+)
+
+// DefaultScheduler is the scheduler that each network has. Nodes and processors belong to it until they are given another.
+const DefaultScheduler = "default"
+
+// placingFields are the fields that can be set from LevelSchedulers on.
+var placingFields = []string{"node.scheduler", "processor.scheduler", "processor.strategy", "processor.prefer"}
+
+func hasSchedulers(view kv.View) bool { return FeatureLevel(view) >= messages.LevelSchedulers }
+
+// KnowsSchedulers refuses further schedulers and preferred nodes as long as some nodes may not know them.
+func KnowsSchedulers(view kv.View, op, subject string) *messages.Error {
+	if hasSchedulers(view) {
+		return nil
+	}
+	return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, and schedulers and preferred nodes need level %d", FeatureLevel(view), messages.LevelSchedulers).
+		WithHint("flowcli upgrade check says which nodes are older")
+}
+
+func scheduler(view kv.View) *messages.Object {
+	return named(view, messages.Kind_KIND_SCHEDULER, DefaultScheduler)
+}
+
+func schedulerName(processor *messages.Object) string {
+	return cmp.Or(processor.GetProcessor().GetScheduler(), DefaultScheduler)
+}
+
+func checkStrategy(op, name, strategy string) *messages.Error {
+	if strategy == placement.Balanced || strategy == placement.Efficient {
+		return nil
+	}
+	return messages.Errorf(messages.Invalid, op, name, "%q is not a strategy", strategy).
+		WithHint("strategies are %s and %s", placement.Balanced, placement.Efficient)
+}
+
+func (c *change) checkNewScheduler(op string, o *messages.Object) *messages.Error {
+	s := o.GetScheduler()
+	s.Strategy = cmp.Or(s.Strategy, placement.Balanced)
+	return checkStrategy(op, o.Name, s.Strategy)
+}
+
+// checkPlacing checks those of the named fields that say where slots go, and writes them the way they are stored.
+// Other fields are left alone: a preferred node may have been deleted since it was named.
+func (c *change) checkPlacing(op string, o *messages.Object, fields []string) *messages.Error {
+	if !slices.ContainsFunc(fields, func(field string) bool { return slices.Contains(placingFields, field) }) {
+		return nil
+	}
+	if refusal := KnowsSchedulers(c, op, o.Name); refusal != nil {
+		return refusal
+	}
+	node, p := o.GetNode(), o.GetProcessor()
+	name := cmp.Or(node.GetScheduler(), schedulerName(o))
+	of := find(c, messages.Kind_KIND_SCHEDULER, name)
+	switch {
+	case of == nil:
+		return missing(c, op, o.Name, messages.Kind_KIND_SCHEDULER, name)
+	case node != nil:
+		node.Scheduler = of.Id
+		return nil
+	case of.Name == DefaultScheduler:
+		p.Scheduler = ""
+	default:
+		p.Scheduler = of.Name
+	}
+	if p.Prefer != "" && slices.Contains(fields, "processor.prefer") {
+		switch preferred := find(c, messages.Kind_KIND_NODE, p.Prefer); {
+		case preferred != nil:
+			p.Prefer = preferred.Name
+		case c.together == nil: // a document may come from a network with other nodes
+			return missing(c, op, o.Name, messages.Kind_KIND_NODE, p.Prefer)
+		}
+	}
+	return checkStrategy(op, o.Name, cmp.Or(p.Strategy, placement.Balanced))
+}
+
+// deleteScheduler gives a scheduler's nodes back to the default one, and with force its processors, too.
+func (c *change) deleteScheduler(op string, o *messages.Object, force bool) *messages.Error {
+	if o.Name == DefaultScheduler {
+		return messages.Errorf(messages.Invalid, op, o.Name, "each network has this scheduler").WithHint("new nodes belong to it")
+	}
+	processors := slices.DeleteFunc(all(c, messages.Kind_KIND_PROCESSOR), func(p *messages.Object) bool {
+		return schedulerName(p) != o.Name || p.Status == Deleting
+	})
+	if len(processors) > 0 && !force {
+		return messages.Errorf(messages.Conflict, op, o.Name, "processors need it: %s", listed(namesOf(processors))).
+			WithHint("give them another with --scheduler, or use --force to give them to %s", DefaultScheduler)
+	}
+	for _, p := range processors {
+		p.GetProcessor().Scheduler = ""
+		c.save(p)
+	}
+	for _, node := range all(c, messages.Kind_KIND_NODE) {
+		if node.GetNode().Scheduler == o.Id {
+			node.GetNode().Scheduler = scheduler(c).Id
+			c.save(node)
+		}
+	}
+	c.remove(o)
+	c.place()
+	return nil
+}

@@ -1,0 +1,75 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
+)
+
+// checkSink refuses what cannot be a sink. The node that was asked has read the address: what Go takes for a URL
+// depends on its version (go.dev/issue/78077) and on GODEBUG, and all replicas have to come to the same.
+func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
+	if level := FeatureLevel(c); level < messages.LevelSinks {
+		return messages.Errorf(messages.Unavailable, op, o.Name, "the network is at feature level %d, and sinks need level %d", level, messages.LevelSinks).
+			WithHint("it rises when the last node runs a release that knows them")
+	}
+	s := o.GetSink()
+	if s.To == "" {
+		return messages.Errorf(messages.Invalid, op, o.Name, "it has no address").WithHint("an address is %s", sinkurl.Form)
+	}
+	if _, credentials := withoutCredentials(s.To); strings.Contains(credentials, ":") {
+		return messages.Errorf(messages.Invalid, op, o.Name, "its address has a password in it, which everybody would see").WithHint("leave it out, and name it with --secret")
+	}
+	if s.Secret != "" && named(c, messages.Kind_KIND_SECRET, s.Secret) == nil {
+		return missing(c, op, o.Name, messages.Kind_KIND_SECRET, s.Secret)
+	}
+	if there := counted(c, kindCount(o.Kind)); there >= messages.MaxSinks && load(c, o.Kind, o.Id) == nil {
+		return messages.Errorf(messages.Exhausted, op, o.Name, "there are %d sinks, and that is the most", there)
+	}
+	o.Spec = &messages.Object_Sink{Sink: &messages.Sink{To: s.To, Sockets: s.Sockets, Secret: s.Secret, Description: s.Description}}
+	return nil
+}
+
+// deleteSink removes a sink, and has all partitions forget how far it had got: those of sockets
+// that were deleted before it are told of no other change.
+func (c *change) deleteSink(o *messages.Object) {
+	c.remove(o)
+	c.configure(o)
+	for p := messages.Meta + 1; p <= messages.GroupID(network(c).GetNetwork().Partitions); p++ {
+		c.send(p, &messages.RemoveSink{Sink: o.Id})
+	}
+}
+
+// configureWorkflows tells all partitions which sinks get workflows. These have no socket in the model: a
+// partition has one for all of them, and it is chosen by its name as others are.
+func (c *change) configureWorkflows() {
+	if FeatureLevel(c) < messages.LevelWorkflowSinks {
+		return
+	}
+	into := sinksOf(c, messages.WorkflowSocket)
+	for p := messages.Meta + 1; p <= messages.GroupID(network(c).GetNetwork().Partitions); p++ {
+		c.send(p, &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket, Sinks: into})
+	}
+}
+
+// sinksOf gives the ids of the sinks of a socket, in order.
+func sinksOf(view kv.View, socket string) (ids []string) {
+	if counted(view, kindCount(messages.Kind_KIND_SINK)) == 0 {
+		return nil
+	}
+	for _, o := range all(view, messages.Kind_KIND_SINK) {
+		if chosen := o.GetSink().Sockets; len(chosen) == 0 || slices.ContainsFunc(chosen, func(pattern string) bool { return messages.MatchesName(pattern, socket) }) {
+			ids = append(ids, o.Id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// sinksWith gives the names of the sinks whose password a secret is.
+func sinksWith(view kv.View, secret string) []string {
+	return namesOf(slices.DeleteFunc(all(view, messages.Kind_KIND_SINK), func(o *messages.Object) bool { return o.GetSink().Secret != secret }))
+}

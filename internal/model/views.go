@@ -1,0 +1,79 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Bounds of the places at which sockets are drawn.
+const (
+	maxViews    = 16   // in which one socket has a place
+	maxViewName = 1024 // bytes
+	maxPlaces   = 1000 // in one command
+)
+
+// CheckPlaces says why places cannot be stored. The API asks before it proposes them, since a node of an
+// earlier release stops at a command that it does not know.
+func CheckPlaces(view kv.View, m *messages.PlaceSockets) *messages.Error {
+	const op, subject = "place", "sockets"
+	switch level := FeatureLevel(view); {
+	case m.View == "" || len(m.View) > maxViewName:
+		return messages.Errorf(messages.Invalid, op, subject, "the name of a view has 1 to %d bytes, not %d", maxViewName, len(m.View))
+	case len(m.Places) > maxPlaces:
+		return messages.Errorf(messages.Invalid, op, subject, "%d places: at most %d go in one request", len(m.Places), maxPlaces)
+	case level < messages.LevelViews:
+		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, and keeps places from level %d on", level, messages.LevelViews).
+			WithHint("flowcli upgrade check says which nodes are older")
+	}
+	return nil
+}
+
+// placeSockets stores places beside the objects, so that moving a box conflicts with nobody's draft.
+func (c *change) placeSockets(m *messages.PlaceSockets) *messages.Error {
+	if refusal := CheckPlaces(c, m); refusal != nil {
+		return refusal
+	}
+	for _, p := range m.Places {
+		socket := find(c, messages.Kind_KIND_SOCKET, p.Socket)
+		if socket == nil {
+			continue
+		}
+		views := slices.DeleteFunc(placesOf(c, socket.Id), func(v *messages.ViewPlace) bool { return v.View == m.View })
+		if p.At != nil {
+			views = slices.Insert(views, 0, &messages.ViewPlace{View: m.View, At: p.At})
+		}
+		if key := path(drawnAt, socket.Id); len(views) == 0 {
+			c.Delete(key)
+		} else {
+			c.Set(key, encode(&messages.ViewPlaces{Views: views[:min(len(views), maxViews)]}))
+		}
+	}
+	return nil
+}
+
+// PlaceOf gives where the socket with an id is drawn in the named view; nil: nobody has placed it there.
+func PlaceOf(view kv.View, socket, name string) *messages.Point {
+	if name == "" {
+		return nil
+	}
+	for _, v := range placesOf(view, socket) {
+		if v.View == name {
+			return v.At
+		}
+	}
+	return nil
+}
+
+func placesOf(view kv.View, socket string) []*messages.ViewPlace {
+	value, _ := view.Get(path(drawnAt, socket))
+	places := new(messages.ViewPlaces)
+	if err := proto.Unmarshal(value, places); err != nil {
+		panic(fmt.Sprintf("model: the places of socket %s are malformed: %v", socket, err))
+	}
+	return places.Views
+}

@@ -1,0 +1,202 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// backup writes a backup of the network, which goes on meanwhile. First all states are held, one
+// group after the other; the entries up to a moment after the last of them let archive.Fit bring
+// them together. after, one position for each group, asks for what was committed behind that.
+func (n *Node) backup(ctx context.Context, after []*messages.Position, to io.Writer) error {
+	header, err := see(n, n.archiveHeader)
+	if err != nil {
+		return err
+	}
+	header.Began = n.boundary.now().UnixMicro()
+	held := make([]copied, header.Groups)
+	defer func() {
+		for _, h := range held {
+			if h != nil {
+				h.close()
+			}
+		}
+	}()
+	if err := begins(&header, after); err != nil {
+		return err
+	}
+	for i := range held {
+		if held[i], err = n.copy(ctx, messages.GroupID(i), header.After); err != nil {
+			return err
+		}
+	}
+	now := func(id messages.GroupID) (uint64, error) { return n.router.ReadIndex(ctx, id) }
+	if len(after) > 0 { // before writeCopies asks for the ends
+		if header.Whole, err = ends(now, header.Groups); err != nil {
+			return err
+		}
+	}
+	w, err := archive.NewWriter(to, header)
+	if err != nil {
+		return err
+	}
+	if header.Level >= messages.LevelSecrets {
+		if err := w.Keys(n.keys.All()); err != nil {
+			return err
+		}
+	}
+	if err := writeCopies(ctx, w, held, now, len(after) == 0); err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+// ends says where the logs of all groups end now, one after the other.
+func ends(now func(messages.GroupID) (uint64, error), groups int) (all []uint64, err error) {
+	all = make([]uint64, groups)
+	for i := range all {
+		if all[i], err = now(messages.GroupID(i)); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// writeCopies writes the entries that groups have up to now, then their states. What is committed
+// while it writes stays out: to a slow disk a busy network would add more than can be restored.
+func writeCopies(ctx context.Context, w *archive.Writer, held []copied, now func(messages.GroupID) (uint64, error), states bool) (err error) {
+	last, err := ends(now, len(held))
+	if err != nil {
+		return err
+	}
+	for i, h := range held {
+		err := h.entries(ctx, func(e raftstore.Entry) error {
+			if e.Index > last[i] {
+				return nil
+			}
+			return w.Entry(messages.GroupID(i), archive.Entry(e))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for i, h := range held {
+		if !states {
+			break
+		}
+		if err := w.State(messages.GroupID(i), func(to io.Writer) error { return h.state(ctx, to) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// archiveHeader says what the network is, as its model has it.
+func (n *Node) archiveHeader(view kv.View) archive.Header {
+	h := archive.Header{Node: n.name(), Version: messages.Version, Level: model.FeatureLevel(view)}
+	id, partitions, _ := model.Network(view)
+	h.Network, h.Groups = id, int(partitions)+1
+	if o, ok := model.Get(view, messages.Kind_KIND_NETWORK, id); ok {
+		h.Name, h.Former = o.Name, o.GetNetwork().GetFormerIds()
+	}
+	return h
+}
+
+// begins notes in a header behind which entries the file is to go on.
+func begins(h *archive.Header, after []*messages.Position) error {
+	if len(after) == 0 {
+		return nil
+	}
+	h.After = make([]uint64, h.Groups)
+	seen := map[uint32]bool{}
+	for _, p := range after {
+		if int(p.Group) < h.Groups {
+			h.After[p.Group], seen[p.Group] = p.Index, true
+		}
+	}
+	if len(seen) != h.Groups || len(after) != h.Groups {
+		return messages.Errorf(messages.Invalid, "back up network", h.Name, "after has %d positions, and must have one for each of the %d groups", len(after), h.Groups)
+	}
+	return nil
+}
+
+// copied is a group's state, held at some moment.
+type copied interface {
+	// entries gives what was committed behind that moment, up to now.
+	entries(ctx context.Context, take func(raftstore.Entry) error) error
+	state(ctx context.Context, to io.Writer) error
+	close()
+}
+
+// copy holds a group's state as of now, or its place in the log: here or on another node.
+func (n *Node) copy(ctx context.Context, id messages.GroupID, after []uint64) (copied, error) {
+	if n.replicas.get(id) == nil {
+		return n.copyElsewhere(ctx, id, after)
+	}
+	return n.localCopy(ctx, id, after)
+}
+
+func (n *Node) localCopy(ctx context.Context, id messages.GroupID, after []uint64) (copied, error) {
+	rep := n.replicas.get(id)
+	if rep == nil {
+		return nil, messages.Errorf(messages.Unavailable, "back up network", id.Name(), "this node has no replica of it")
+	}
+	c := &replicaCopy{node: n, replica: rep}
+	if err := c.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	if int(id) < len(after) {
+		c.after = after[id]
+		return c, nil
+	}
+	held, err := rep.Copy()
+	if err != nil {
+		return nil, err
+	}
+	c.held, c.after = held, held.Index()
+	return c, nil
+}
+
+// replicaCopy is that of a replica on this node.
+type replicaCopy struct {
+	node    *Node
+	replica *replica
+	held    *raftstore.Copy // nil: only the log is asked for
+	after   uint64
+	to      uint64 // that the replica had to have applied last
+}
+
+// catchUp waits until the replica has what was acknowledged before.
+func (c *replicaCopy) catchUp(ctx context.Context) (err error) {
+	if c.to, err = c.node.router.ReadIndex(ctx, c.replica.ID()); err != nil {
+		return err
+	}
+	return c.replica.WaitApplied(ctx, c.to)
+}
+
+func (c *replicaCopy) entries(ctx context.Context, take func(raftstore.Entry) error) error {
+	if err := c.catchUp(ctx); err != nil {
+		return err
+	}
+	err := c.replica.Entries(c.after, max(c.to, c.after), take)
+	if errors.Is(err, raftstore.ErrCut) {
+		return messages.Errorf(messages.Gone, "back up network", c.replica.ID().Name(), "what came behind entry %d is not in the log any more", c.after).
+			WithHint("begin with a whole backup")
+	}
+	return err
+}
+
+func (c *replicaCopy) state(_ context.Context, to io.Writer) error { return c.held.Write(to) }
+
+func (c *replicaCopy) close() {
+	if c.held != nil {
+		c.held.Close()
+	}
+}

@@ -1,0 +1,66 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// busy is a group that commits an entry whenever something is written of another.
+type busy struct {
+	*heldHere
+	others []*busy
+}
+
+func (b *busy) entries(ctx context.Context, take func(raftstore.Entry) error) error {
+	return b.heldHere.entries(ctx, func(e raftstore.Entry) error {
+		for _, o := range b.others {
+			o.log = append(o.log, raftstore.Entry{Index: uint64(len(o.log)) + 1})
+		}
+		return take(e)
+	})
+}
+
+// TestABackupEndsWhereItBegan: what is committed while it is written would make it larger
+// than what can be restored, when the network is busy and the disk slow.
+func TestABackupEndsWhereItBegan(t *testing.T) {
+	one, two := &busy{heldHere: &heldHere{}}, &busy{heldHere: &heldHere{}}
+	one.log = []raftstore.Entry{{Index: 1}, {Index: 2}, {Index: 3}}
+	two.log = []raftstore.Entry{{Index: 1}}
+	one.others = []*busy{two}
+	var file bytes.Buffer
+	w, err := archive.NewWriter(&file, archive.Header{Network: "n", Groups: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := func(id messages.GroupID) (uint64, error) { return uint64(len([]*busy{one, two}[id].log)), nil }
+	if err := errors.Join(writeCopies(t.Context(), w, []copied{one, two}, now, true), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	r, err := archive.NewReader(&file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries := map[messages.GroupID]int{}
+	for {
+		record, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if record.Entry != nil {
+			entries[record.Group]++
+		}
+	}
+	if len(two.log) != 4 || entries[0] != 3 || entries[1] != 1 {
+		t.Errorf("of %d and %d entries it has %v", len(one.log), len(two.log), entries)
+	}
+}

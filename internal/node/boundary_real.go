@@ -1,0 +1,98 @@
+//go:build !wasip1
+
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/internal/api/tables/sqlite"
+	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+	"github.com/elasticcode/flow/raftstore/boltlog"
+	"github.com/elasticcode/flow/raftstore/pebblekv"
+	"github.com/elasticcode/flow/raftstore/wallog"
+)
+
+// openWorld opens the disk below the node's data directory; network and clock
+// are the machine's.
+func openWorld(c Config, p *place, logger *slog.Logger) (boundary, error) {
+	kv, err := pebblekv.Open(filepath.Join(p.path, "state"), logger)
+	if err != nil {
+		return boundary{}, err
+	}
+	var logs raftstore.Logs = wallog.Logs{}
+	if c.LogStore == "bolt" {
+		logs = boltlog.Logs{}
+	}
+	return boundary{
+		network: peer.TCP{},
+		listen:  func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
+		conns:   connections(),
+		kv:      kv,
+		format:  kv.FollowLevel,
+		logs:    logs,
+		now:     time.Now,
+		sql:     sqlite.Select,
+		disk:    func() (free, total uint64) { return disk(p.path) },
+	}, nil
+}
+
+// disk gives the free and the total bytes of the file system that holds a
+// directory. Without an answer nothing is taken to be short.
+func disk(dir string) (free, total uint64) {
+	var s syscall.Statfs_t
+	if err := syscall.Statfs(dir, &s); err != nil {
+		return 1 << 62, 1 << 62
+	}
+	return s.Bavail * uint64(s.Bsize), s.Blocks * uint64(s.Bsize)
+}
+
+// openCode opens git repositories, and processes that run what they hold. trusts says whether whoever changes code that
+// runs as the node does may do everything.
+func openCode(c Config, p *place, isolation string, trusts func() bool, listed source.Listed, logger *slog.Logger) (code, error) {
+	bounds := worker.Bounds{Memory: c.WorkerMemory, Processes: c.WorkerProcesses}
+	groups, err := worker.NewGroups(bounds, p.path)
+	if err != nil {
+		return code{}, err
+	}
+	users, inherits := c.users(p, isolation), c.inherits(p, trusts)
+	if users != nil {
+		users.Bind = groups.Builds()
+	}
+	as := func(apart bool) func(name string) bool {
+		return func(name string) bool { return inherits(name, apart) }
+	}
+	repositories, err := source.New(source.Config{Dir: filepath.Join(p.path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: listed, Inherit: as(false), Logger: logger})
+	if err != nil {
+		return code{}, err
+	}
+	space := c.space(p, isolation)
+	if space != nil {
+		space.Bind = groups.Builds()
+		repositories = repositories.With(as(false), hidden{space, most(bounds)})
+	}
+	from := sources{Source: repositories, apart: repositories.With(as(true), builds{users, most(bounds)}), isolation: isolation}
+	if err := worker.BecomeSubreaper(); err != nil {
+		logger.Warn("processes that lose their parent may stay behind", "error", err)
+	}
+	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.api, Logger: logger})
+	if err != nil {
+		return code{}, err
+	}
+	start := func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
+		if worker.Shares(env) {
+			return launcher.Join(env, events)
+		}
+		env.Sharing = nil
+		return launcher.Start(ctx, env, events)
+	}
+	return code{source: from, workers: newWorkers(start), close: launcher.Close}, nil
+}

@@ -1,0 +1,46 @@
+package node
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/calendar"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// calendarOf tells partitions' leaders when their schedules tick, and what the
+// calls of ticks get. While the network is paused there is no next tick.
+type calendarOf struct{ model localModel }
+
+func (c calendarOf) Next(s *messages.Schedule, since, after int64) (int64, bool) {
+	if c.model.node.paused.Load() {
+		return 0, false
+	}
+	return calendar.Next(s, since, after)
+}
+
+func (c calendarOf) Last(s *messages.Schedule, since, after, before int64) (int64, bool) {
+	if c.model.node.paused.Load() {
+		return 0, false
+	}
+	return calendar.Last(s, since, after, before)
+}
+
+func (calendarOf) Count(s *messages.Schedule, since, after, before int64) uint64 {
+	return calendar.Count(s, since, after, before)
+}
+
+// Arguments are held against the function as this node's replica of the model has
+// it. A node that has none yet lets the call tell.
+func (c calendarOf) Arguments(socket string, s *messages.Schedule, nominal int64) (arguments *messages.Arguments, misfit string) {
+	arguments, err := target.TickArguments(s, nominal)
+	if err != nil {
+		return nil, err.Error()
+	}
+	_ = c.model.View(context.Background(), func(view kv.View, _ uint64) error {
+		misfit = target.Misfit(view, socket, s)
+		return nil
+	})
+	return arguments, misfit
+}

@@ -1,0 +1,88 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// What the guard of one node's API asks of all nodes.
+const (
+	kindConfirm = cluster.FirstFreeKind + 10 // answered when the node has all of the model that was acknowledged before
+	kindClosing = cluster.FirstFreeKind + 11 // answered with a CheckClosingResponse
+)
+
+// everyoneLimit bounds the wait for a node's answer.
+const everyoneLimit = 2 * time.Second
+
+// everyone asks all nodes of the network.
+type everyone struct{ *Node }
+
+func (e everyone) serve() {
+	e.peers.Handle(kindConfirm, func(ctx context.Context, _ messages.NodeID, _ []byte) ([]byte, error) {
+		return nil, e.api.Guard().Latest(ctx)
+	})
+	e.peers.Handle(kindClosing, func(context.Context, messages.NodeID, []byte) ([]byte, error) { return proto.Marshal(e.closing()) })
+}
+
+// askOthers gives the answers of the other nodes, and the names of those that gave none.
+func (e everyone) askOthers(ctx context.Context, ask func(context.Context, messages.NodeID) ([]byte, error)) (answers [][]byte, silent []string) {
+	nodes, _ := see(e.Node, func(v kv.View) []*messages.Object { // it fails only while this node stops
+		all, _ := model.List(v, messages.Kind_KIND_NODE, model.Filter{}, "", 0)
+		return slices.DeleteFunc(all, func(o *messages.Object) bool { return o.Id == string(e.self.Node) })
+	})
+	ctx, cancel := context.WithTimeout(ctx, everyoneLimit)
+	defer cancel()
+	bodies, errs := make([][]byte, len(nodes)), make([]error, len(nodes))
+	var asking sync.WaitGroup
+	for i, o := range nodes {
+		asking.Go(func() { bodies[i], errs[i] = ask(ctx, messages.NodeID(o.Id)) })
+	}
+	asking.Wait()
+	for i, o := range nodes {
+		if errs[i] == nil {
+			answers = append(answers, bodies[i])
+		} else {
+			silent = append(silent, o.Name)
+		}
+	}
+	return answers, silent
+}
+
+func (e everyone) Confirm(ctx context.Context) []string {
+	_, silent := e.askOthers(ctx, func(ctx context.Context, to messages.NodeID) ([]byte, error) {
+		return e.peers.Request(ctx, to, kindConfirm, nil)
+	})
+	if e.api.Guard().Latest(ctx) != nil {
+		silent = append(silent, e.name())
+	}
+	return silent
+}
+
+func (e everyone) CheckClosing(ctx context.Context) ([]*messages.CheckClosingResponse, []string) {
+	answers, silent := e.askOthers(ctx, func(ctx context.Context, to messages.NodeID) ([]byte, error) {
+		return e.peers.Request(ctx, to, kindClosing, nil)
+	})
+	all := []*messages.CheckClosingResponse{e.closing()}
+	for _, body := range answers {
+		if m := new(messages.CheckClosingResponse); proto.Unmarshal(body, m) == nil {
+			all = append(all, m)
+		}
+	}
+	return all, silent
+}
+
+// closing is what this node knows of those who rely on an open network.
+func (e everyone) closing() *messages.CheckClosingResponse {
+	answer := e.api.Guard().Visitors()
+	answer.Variables, _ = see(e.Node, e.config.withheld) // it fails only while this node stops
+	return answer
+}

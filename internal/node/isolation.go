@@ -1,0 +1,149 @@
+//go:build !wasip1
+
+package node
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/elasticcode/flow/client/credentials"
+	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+)
+
+// isolates says what the node does about functions that are to be kept from its files and keys, as the model has it.
+func (c Config) isolates(p *place) (string, error) {
+	switch c.Isolation {
+	case model.IsolationNone:
+		return model.IsolationNone, nil
+	case model.IsolationSpace:
+		if err := c.newSpace(p).CanHide(p.path); err != nil {
+			return "", messages.Errorf(messages.Invalid, "start node", "--isolation "+c.Isolation, "the system allows no mount namespaces to its user: %v", err).
+				WithHint("in a systemd unit it takes \"RestrictNamespaces=user mnt\" and \"SystemCallFilter=@system-service @mount\"; or start it without --isolation: functions of admins run then, and could read its files")
+		}
+		return model.IsolationSpace, nil
+	case "":
+		if worker.CanBeApart() == nil {
+			return model.IsolationOthers, nil
+		}
+		if c.hasSecret(p) && c.newSpace(p).CanHide(p.path) == nil {
+			return model.IsolationSpace, nil
+		}
+		return model.IsolationUnable, nil
+	case model.IsolationAll:
+	default:
+		return "", messages.Errorf(messages.Invalid, "start node", "--isolation "+c.Isolation, "it is %s, %s or %s", model.IsolationAll, model.IsolationSpace, model.IsolationNone)
+	}
+	if err := worker.CanBeApart(); err != nil {
+		return "", messages.Errorf(messages.Invalid, "start node", "--isolation "+c.Isolation, "%v", err).
+			WithHint("start it as root; or with --isolation space, which hides the node's files from functions of admins, and runs no others; or with --isolation none, if you trust whoever adds code with the node's files")
+	}
+	return model.IsolationAll, nil
+}
+
+// users are what keeps functions and builds apart from the node; nil: it keeps none.
+func (c Config) users(p *place, isolation string) *worker.Users {
+	if isolation == model.IsolationAll || isolation == model.IsolationOthers {
+		return &worker.Users{Self: c.apart(), Hide: p.path}
+	}
+	return nil
+}
+
+// apart is the command that leads to EnterApart.
+func (c Config) apart() []string {
+	return append(slices.Clone(c.Watchdog[:len(c.Watchdog)-1]), "apart")
+}
+
+// space is what hides the node's files from functions that run as its user; nil: nothing does. On an open network they see
+// them, as functions always did.
+func (c Config) space(p *place, isolation string) *worker.Space {
+	if isolation == model.IsolationSpace || isolation == model.IsolationOthers && c.hasSecret(p) {
+		return c.newSpace(p)
+	}
+	return nil
+}
+
+// newSpace hides the node's files, its user's logins and the list of nodes on this machine from functions that run as its
+// user.
+func (c Config) newSpace(p *place) *worker.Space {
+	s := &worker.Space{Self: c.apart(), Hide: filepath.Dir(c.secretPath(p.path)), Root: worker.CanBeApart() == nil}
+	if path, err := credentials.Path(os.Getenv); err == nil {
+		s.More = append(s.More, filepath.Dir(path))
+	}
+	if dir, err := discovery.Dir(); err == nil {
+		s.More = append(s.More, dir)
+	}
+	return s
+}
+
+// sources prepares code to run as the node does, or apart from it.
+type sources struct {
+	*source.Source
+	apart     *source.Source
+	isolation string
+}
+
+func (s sources) Prepare(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {
+	switch {
+	case s.isolation == model.IsolationAll, s.isolation == model.IsolationOthers && p.Apart:
+		e, err := s.apart.Prepare(ctx, p, progress)
+		e.Apart = true
+		return e, err
+	case (s.isolation == model.IsolationUnable || s.isolation == model.IsolationSpace) && p.Apart:
+		return messages.Environment{}, messages.Errorf(messages.Unavailable, "prepare", p.Module, "this node cannot keep its functions from the node's files and keys").
+			WithHint("start the node as root, or with --isolation none")
+	}
+	return s.Source.Prepare(ctx, p, progress)
+}
+
+// builds starts builds as users of their own.
+type builds struct {
+	users *worker.Users
+	most
+}
+
+// most is what builds may take in a container: its engine sees to it.
+type most worker.Bounds
+
+func (m most) Bounds() (memory int64, processes int) { return m.Memory, m.Processes }
+
+func (b builds) User() int { return b.users.Build() }
+
+func (b builds) Show(dirs []string) error {
+	for _, dir := range dirs {
+		if err := worker.Readable(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b builds) Wrap(user int, argv, own, show []string) ([]string, error) {
+	if err := b.Show(show); err != nil {
+		return nil, err
+	}
+	return b.users.Wrap(worker.Apart{User: user, Hide: b.users.Hide, Own: own, Show: show, Groups: b.users.Bind}, argv), nil
+}
+
+func (b builds) Environment(env []string, home string) []string { return worker.AtHome(env, home) }
+
+// hidden starts builds that do not see the node's files.
+type hidden struct {
+	space *worker.Space
+	most
+}
+
+func (h hidden) User() int { return os.Getuid() }
+
+func (h hidden) Show([]string) error { return nil } // they are its user's own
+
+func (h hidden) Wrap(_ int, argv, own, show []string) ([]string, error) {
+	return h.space.Wrap(own, show, argv), nil
+}
+
+func (h hidden) Environment(env []string, _ string) []string { return env }

@@ -1,0 +1,82 @@
+package node
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+)
+
+// shortestMasked is the length of the shortest value that is masked: shorter ones stand in many words.
+const shortestMasked = 8
+
+// mask puts *** in the place of secrets' values in what functions print, and in their errors. It is there for those who print
+// them by mistake: who wants to show a value can write it in another way.
+type mask struct{ replace *strings.Replacer }
+
+// maskOf masks the values of a processor's secrets; nil: there is nothing to mask.
+func maskOf(secrets ...map[string]string) *mask {
+	var values []string
+	for _, some := range secrets {
+		values = slices.AppendSeq(values, maps.Values(some))
+	}
+	values = slices.DeleteFunc(values, func(value string) bool { return len(value) < shortestMasked })
+	if len(values) == 0 {
+		return nil
+	}
+	slices.SortFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // one may hold another
+	var pairs []string
+	for _, value := range values {
+		pairs = append(pairs, value, "***")
+	}
+	return &mask{strings.NewReplacer(pairs...)}
+}
+
+func (m *mask) bytes(text []byte) []byte {
+	if len(text) == 0 {
+		return text
+	}
+	return []byte(m.replace.Replace(string(text)))
+}
+
+// inJSON says whether a JSON text holds a secret. It is decoded, since JSON may write a character in several ways.
+func (m *mask) inJSON(text string) bool {
+	var value any
+	_ = json.Unmarshal([]byte(text), &value) // what is no JSON is looked at as it stands
+	both := text + fmt.Sprint(value)
+	return m.replace.Replace(both) != both
+}
+
+// event masks what a worker tells.
+func (m *mask) event(e worker.Event) worker.Event {
+	if m == nil {
+		return e
+	}
+	switch e := e.(type) {
+	case *worker.Done:
+		e.Log = m.bytes(e.Log)
+		if f := e.Failure; f != nil {
+			f.Message, f.Traceback = m.replace.Replace(f.Message), m.replace.Replace(f.Traceback)
+			if m.inJSON(f.Args) {
+				f.Args = ""
+			}
+		}
+	case worker.Exited:
+		e.Tail, e.Log = m.replace.Replace(e.Tail), m.bytes(e.Log)
+		return e
+	}
+	return e
+}
+
+// printed masks what somebody reads while the function runs.
+func (m *mask) printed(a *messages.PrintedAnswer) *messages.PrintedAnswer {
+	if m != nil && a != nil {
+		a.Text = m.bytes(a.Text)
+	}
+	return a
+}

@@ -1,0 +1,257 @@
+package node
+
+import (
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/messages"
+)
+
+// metrics are what the node tells of itself to those who watch it. All but the
+// commit times is looked up when somebody asks.
+type metrics struct {
+	registry *prometheus.Registry
+	commits  *prometheus.HistogramVec // seconds, by group
+}
+
+func newMetrics() *metrics {
+	m := &metrics{registry: prometheus.NewRegistry(), commits: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "flow_group_commit_seconds", Help: "Time from handing an entry to the log until it is committed by a majority and applied, where the group is led.",
+		Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14), // to 4 s
+	}, []string{"group"})}
+	m.registry.MustRegister(m.commits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return m
+}
+
+// committed is told how long the entries of a group took.
+func (m *metrics) committed(group messages.GroupID) func(time.Duration) {
+	seconds := m.commits.WithLabelValues(groupLabel(group))
+	return func(took time.Duration) { seconds.Observe(took.Seconds()) }
+}
+
+// groupLabel is a group in a label: "meta", or a partition's number.
+func groupLabel(group messages.GroupID) string {
+	if group == messages.Meta {
+		return "meta"
+	}
+	return strconv.FormatUint(uint64(group), 10)
+}
+
+// figure is a metric that is looked up when somebody asks.
+type figure struct {
+	desc *prometheus.Desc
+	kind prometheus.ValueType
+}
+
+func gaugeOf(name, help string, labels ...string) figure {
+	return figure{prometheus.NewDesc(name, help, labels, nil), prometheus.GaugeValue}
+}
+
+func counterOf(name, help string, labels ...string) figure {
+	return figure{prometheus.NewDesc(name, help, labels, nil), prometheus.CounterValue}
+}
+
+// scrape hands figures to one who asks.
+type scrape chan<- prometheus.Metric
+
+func (s scrape) put(f figure, value float64, labels ...string) {
+	s <- prometheus.MustNewConstMetric(f.desc, f.kind, value, labels...)
+}
+
+func (s scrape) flag(f figure, is bool, labels ...string) {
+	value := 0.0
+	if is {
+		value = 1
+	}
+	s.put(f, value, labels...)
+}
+
+// nodeFigures collects what is looked up of a node.
+type nodeFigures struct {
+	node *Node
+
+	build, ready, losses, members         figure
+	backup, paused                        figure
+	slots, assigned, workers, crashes     figure
+	busy, waiting, waited, moves, byState figure
+	diskFree, diskSize, diskReserve, data figure
+	leads, term, last, applied, contact   figure
+	accepted, calls, dead                 figure
+	ended, attempts, repeat               figure
+	sinkBehind, sinkFailing, sinkMissed   figure
+}
+
+func newNodeFigures(n *Node) *nodeFigures {
+	return &nodeFigures{
+		node:    n,
+		build:   gaugeOf("flow_build_info", "1, with the version of the node's build.", "version"),
+		ready:   gaugeOf("flow_ready", "Whether the node is ready, as /readyz says."),
+		losses:  gaugeOf("flow_losses_tolerated", "Losses of nodes that the network survives now, as this node sees it."),
+		members: gaugeOf("flow_members", "Nodes that gossip knows, this one included.", "state"),
+
+		backup: gaugeOf("flow_last_backup_timestamp_seconds", "When the network's last backup began that was kept, in seconds since 1970; 0: there was none."),
+		paused: gaugeOf("flow_paused", "Whether the whole network is paused."),
+
+		slots:    gaugeOf("flow_slots", "CPU slots that the node offers."),
+		assigned: gaugeOf("flow_slots_assigned", "CPU slots of the node that processors have."),
+		workers:  gaugeOf("flow_workers", "Worker processes that run."),
+		crashes:  counterOf("flow_worker_crashes_total", "Workers that ended by themselves, or could not be started."),
+
+		busy:    gaugeOf("flow_cpus_busy", "CPUs of the node that calls take."),
+		waiting: gaugeOf("flow_cpu_waiting", "Slots of the node that have a call and wait for a CPU."),
+		byState: gaugeOf("flow_workers_by_state", "Worker processes of the node by what they do, as flowcli ls slots tells it.", "state"),
+		moves:   counterOf("flow_cpu_moves_total", "Times that a slot of the node got a CPU which it did not have."),
+		waited:  counterOf("flow_cpu_wait_seconds_total", "Time that slots of the node have waited for a CPU until they got one."),
+
+		diskFree:    gaugeOf("flow_disk_free_bytes", "Bytes that are free on the disk of the data directory."),
+		diskSize:    gaugeOf("flow_disk_size_bytes", "Bytes of that disk."),
+		diskReserve: gaugeOf("flow_disk_reserve_bytes", "Bytes below which the node counts as short of disk: most voters short, and a group takes no new calls."),
+		data:        gaugeOf("flow_data_bytes", "Bytes of the files of the replicas' logs, and of their state.", "part"),
+
+		leads:   gaugeOf("flow_group_leader", "Whether this node leads the group.", "group"),
+		term:    gaugeOf("flow_group_term", "The group's term; it rises with each election.", "group"),
+		last:    gaugeOf("flow_group_last_index", "Index of the last entry of the log here.", "group"),
+		applied: gaugeOf("flow_group_applied_index", "Index of the last entry that is applied here.", "group"),
+		contact: gaugeOf("flow_group_leader_contact_seconds", "Time since the group's leader was heard of; 0 where it is led, and nothing before it was ever.", "group"),
+
+		accepted: counterOf("flow_calls_accepted_total", "Calls that the partition has taken since it was made; where it is led.", "group"),
+		calls:    gaugeOf("flow_calls", "Calls that the partition keeps, by state; where it is led. Those that have ended go with their retention.", "group", "state"),
+		dead:     gaugeOf("flow_dead_letters", "Dead letters that wait to be sent again or dropped; where the partition is led.", "group"),
+		ended:    counterOf("flow_calls_ended_total", "Calls that ended while this node led the partition, by the state in which they did.", "group", "state"),
+		attempts: counterOf("flow_attempts_started_total", "Attempts that began while this node led the partition.", "group"),
+		repeat:   counterOf("flow_attempts_repeated_total", "Of those, the ones that repeat one: the call was retried, or its worker or node was lost.", "group"),
+
+		sinkBehind:  gaugeOf("flow_sink_behind", "Ended calls that have not arrived in the sink; where the partition is led.", "group", "sink"),
+		sinkFailing: gaugeOf("flow_sink_failing", "Whether the sink takes nothing; where the partition is led.", "group", "sink"),
+		sinkMissed:  counterOf("flow_sink_missed_total", "Ended calls that will never arrive in the sink; where the partition is led.", "group", "sink"),
+	}
+}
+
+func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
+	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.paused, f.slots, f.assigned, f.workers, f.crashes,
+		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.dead, f.ended, f.attempts, f.repeat,
+		f.sinkBehind, f.sinkFailing, f.sinkMissed} {
+		to <- one.desc
+	}
+}
+
+func (f *nodeFigures) Collect(to chan<- prometheus.Metric) {
+	f.ofNode(to)
+	f.ofDisk(to)
+	for id, r := range f.node.replicas.all() {
+		f.ofGroup(to, groupLabel(id), r)
+	}
+}
+
+func (f *nodeFigures) ofNode(to scrape) {
+	n := f.node
+	to.put(f.build, 1, messages.Version)
+	ready, report := n.ready()
+	to.flag(f.ready, ready)
+	if r, ok := report.(Readiness); ok {
+		to.put(f.losses, float64(r.LossesTolerated))
+	}
+	alive, gone := n.alive(), 0
+	for _, m := range n.gossip.Members() {
+		if !alive[messages.NodeID(m.Info.GetId())] {
+			gone++
+		}
+	}
+	to.put(f.members, float64(len(alive)), "alive")
+	to.put(f.members, float64(gone), "gone")
+
+	if info, err := see(n, modelInfo); err == nil {
+		to.put(f.backup, float64(info.BackupAt)/1e6)
+		to.flag(f.paused, info.Paused)
+	}
+
+	to.put(f.slots, float64(n.config.CPUs))
+	assigned, _ := see(n, func(v kv.View) (slots int32) { // none before it has a model
+		for _, a := range model.Assignments(v, n.self.Node) {
+			slots += a.Deployment.GetDeployment().GetCpus()
+		}
+		return slots
+	})
+	to.put(f.assigned, float64(assigned))
+	to.put(f.workers, float64(n.code.workers.alive.Load()))
+	to.put(f.crashes, float64(n.system.Crashes()))
+	cpus := n.agent.CPUs()
+	to.put(f.busy, cpus.Busy)
+	to.put(f.waiting, float64(cpus.Waiting))
+	to.put(f.moves, float64(cpus.Moves))
+	to.put(f.waited, cpus.Waited.Seconds())
+	for i, state := range messages.WorkerStates {
+		to.put(f.byState, float64(cpus.Workers[i]), state)
+	}
+}
+
+func (f *nodeFigures) ofDisk(to scrape) {
+	n := f.node
+	free, size := n.boundary.disk()
+	to.put(f.diskFree, float64(free))
+	to.put(f.diskSize, float64(size))
+	to.put(f.diskReserve, float64(n.boundary.reserve()))
+	to.put(f.data, bytesBelow(filepath.Join(n.place.path, "groups")), "log")
+	to.put(f.data, bytesBelow(filepath.Join(n.place.path, "state")), "state")
+}
+
+// bytesBelow adds up the files of a directory. One that goes meanwhile counts for nothing.
+func bytesBelow(directory string) (bytes float64) {
+	_ = filepath.WalkDir(directory, func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return nil
+		}
+		if info, err := entry.Info(); err == nil {
+			bytes += float64(info.Size())
+		}
+		return nil
+	})
+	return bytes
+}
+
+func (f *nodeFigures) ofGroup(to scrape, group string, r *replica) {
+	leads := r.IsLeader()
+	to.flag(f.leads, leads, group)
+	to.put(f.term, float64(r.Term()), group)
+	to.put(f.last, float64(r.LastIndex()), group)
+	to.put(f.applied, float64(r.Applied()), group)
+	if leads {
+		to.put(f.contact, 0, group)
+	} else if heard := r.LastContact(); !heard.IsZero() {
+		to.put(f.contact, time.Since(heard).Seconds(), group)
+	}
+	if r.partition == nil {
+		return
+	}
+	c := r.partition.Counts()
+	to.put(f.ended, float64(c.Finished), group, "finished")
+	to.put(f.ended, float64(c.Failed), group, "failed")
+	to.put(f.ended, float64(c.Cancelled), group, "cancelled")
+	to.put(f.ended, float64(c.Expired), group, "expired")
+	to.put(f.attempts, float64(c.Started), group)
+	to.put(f.repeat, float64(c.Repeated), group)
+	if !leads {
+		return
+	}
+	f.ofSinks(to, group, r)
+	_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read tells nothing of its calls
+		kept := partition.Kept(view)
+		to.put(f.accepted, float64(kept.Accepted), group)
+		to.put(f.calls, float64(kept.Queued), group, "queued")
+		to.put(f.calls, float64(kept.Running), group, "running")
+		to.put(f.calls, float64(kept.Finished), group, "finished")
+		to.put(f.calls, float64(kept.Failed), group, "failed")
+		to.put(f.calls, float64(kept.Cancelled), group, "cancelled")
+		to.put(f.calls, float64(kept.Expired), group, "expired")
+		to.put(f.dead, float64(kept.Dead), group)
+		return nil
+	})
+}

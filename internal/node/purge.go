@@ -1,0 +1,55 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// purgeAgain is how long a purge that failed waits before it is tried again.
+const purgeAgain = time.Second
+
+// purgeOldLog takes the credentials that an earlier release wrote in clear off this node's disk, once the network is
+// closed and the model has hashed and sealed its own. Each node does it for itself, also one that was down at the time.
+func (n *Node) purgeOldLog(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := n.changes.changed()
+		var again <-chan time.Time
+		if err := n.purgeIfDue(ctx); err != nil && ctx.Err() == nil {
+			n.log.Warn("the log of before the network was closed is not cut yet", "error", err)
+			again = time.After(purgeAgain)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (n *Node) purgeIfDue(ctx context.Context) error {
+	meta := n.replicas.get(messages.Meta)
+	if meta == nil {
+		return nil
+	}
+	due := false
+	err := meta.View(func(view kv.View, _ uint64) error {
+		if !model.ClearInLog(view) {
+			return nil
+		}
+		purged, err := meta.Purged()
+		due = !purged && !model.ClearInState(view)
+		return err
+	})
+	if err != nil || !due {
+		return err
+	}
+	if err := meta.Purge(ctx); err != nil {
+		return err
+	}
+	n.say("the log of before the network was closed is cut: no file here has a processor's credentials in clear")
+	return nil
+}

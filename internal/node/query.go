@@ -1,0 +1,119 @@
+package node
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"strconv"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/letters"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxChunks bounds the chunks of a large value that one answer has: it must fit a
+// peer's frame.
+const maxChunks = 16
+
+// query answers a question about a partition from this node's replica of it.
+func (n *Node) query(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	rep := n.replicas.get(messages.GroupID(q.GetGroup()))
+	if rep == nil || rep.partition == nil {
+		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node holds no replica of it")
+	}
+	response := &messages.QueryResponse{}
+	err := rep.View(func(view kv.View, applied uint64) error {
+		response.Index = applied
+		return n.answer(view, q, response)
+	})
+	return response, err
+}
+
+func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse) error {
+	now := n.boundary.now().UnixMicro()
+	switch q := request.GetQuery().(type) {
+	case *messages.QueryRequest_Call:
+		id := messages.CallIDFrom(q.Call.GetId())
+		call, ok := partition.GetCall(view, id, q.Call.GetArguments(), now)
+		if !ok {
+			return retention.Missing(view, "get", id)
+		}
+		to.Call = call
+	case *messages.QueryRequest_Explain:
+		id := messages.CallIDFrom(q.Explain.GetId())
+		why, ok := partition.Explain(view, id, now)
+		if !ok {
+			return retention.Missing(view, "explain", id)
+		}
+		to.Explanation = why
+	case *messages.QueryRequest_Workflow:
+		standing, err := partition.Workflow(view, q.Workflow)
+		if err != nil {
+			return err
+		}
+		to.Workflow = standing
+	case *messages.QueryRequest_Logs:
+		to.Logs = partition.Logs(view, messages.CallIDFrom(q.Logs.GetId()), q.Logs.GetAttempt())
+	case *messages.QueryRequest_Stats:
+		to.Stats = partition.Count(view, q.Stats.GetSocket())
+	case *messages.QueryRequest_List:
+		cursor, err := cursorOf(q.List.GetPageToken())
+		if err != nil {
+			return err
+		}
+		to.Page = partition.ListCalls(view, q.List, cursor, int(request.GetSkip()), now)
+		to.Page.Skipped = request.GetSkip()
+	case *messages.QueryRequest_Find:
+		cursor, err := cursorOf(q.Find.GetList().GetPageToken())
+		if err != nil {
+			return err
+		}
+		to.Page = partition.FindCalls(view, q.Find, cursor, now)
+	case *messages.QueryRequest_Gates:
+		gate, ok := gates.View(view, q.Gates.GetSocket())
+		if !ok {
+			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "its partition does not know it")
+		}
+		to.Gate = gate
+	case *messages.QueryRequest_Chunks:
+		to.Chunks = &messages.Chunks{Data: values.Chunks(view, q.Chunks.GetHash(), q.Chunks.GetFirst(), min(q.Chunks.GetCount(), maxChunks))}
+	case *messages.QueryRequest_Schedules:
+		to.Schedules = schedules.List(view)
+	case *messages.QueryRequest_Sinks:
+		to.Sinks = sinks.List(view, q.Sinks.GetSink())
+	case *messages.QueryRequest_Waiting:
+		to.Waiting = partition.Waiting(view)
+	case *messages.QueryRequest_Standings:
+		to.Standings = partition.Standings(view)
+	case *messages.QueryRequest_Dead:
+		to.Dead = letters.List(view, q.Dead)
+	case *messages.QueryRequest_Redrive:
+		replies, err := letters.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
+		if err != nil {
+			return err
+		}
+		to.Redriven = replies
+	default:
+		return messages.Errorf(messages.Invalid, "query partition", "", "the query is unknown to this version")
+	}
+	return nil
+}
+
+// cursorOf turns the place behind a row, its number in the order of arrival,
+// into what lists go on from.
+func cursorOf(place string) ([]byte, error) {
+	if place == "" {
+		return nil, nil
+	}
+	seq, err := strconv.ParseUint(place, 10, 64)
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, "list calls", place, "the page token is not one of this network's")
+	}
+	return binary.BigEndian.AppendUint64(nil, seq), nil
+}

@@ -1,0 +1,85 @@
+package node
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/internal/sink"
+	"github.com/elasticcode/flow/messages"
+)
+
+// carrier carries a partition's ended calls to sinks while this node leads the partition.
+type carrier struct {
+	leading
+	carrier *sink.Carrier
+}
+
+func newCarrier(n *Node, rep *replica) *carrier {
+	c := sink.NewCarrier(sinkPartition{rep, n}, modelSinks{localModel{n}}, n.log.With("partition", rep.ID()))
+	return &carrier{leading{node: n, run: c.Run}, c}
+}
+
+// sinkPartition is a partition as its carrier sees it.
+type sinkPartition struct {
+	*replica
+	node *Node
+}
+
+func (p sinkPartition) Propose(ctx context.Context, m proto.Message) error {
+	reply, _, err := p.node.router.Propose(ctx, p.ID(), m)
+	if err == nil {
+		err = reply.GetError().Err()
+	}
+	return err
+}
+
+func (p sinkPartition) Fetch(ctx context.Context, r messages.Reference) ([]byte, error) {
+	return p.node.router.Fetch(ctx, p.ID(), r)
+}
+
+// modelSinks are the sinks that this node's replica of the model has. Those of a paused network get nothing: it may be
+// one that was restored beside the network that writes to them.
+type modelSinks struct{ localModel }
+
+func (m modelSinks) All() []*messages.Object {
+	if paused, err := see(m.node, model.IsPaused); err != nil || paused {
+		return nil
+	}
+	return m.known()
+}
+
+func (m modelSinks) known() []*messages.Object {
+	all, err := see(m.node, func(view kv.View) []*messages.Object {
+		all, _ := model.List(view, messages.Kind_KIND_SINK, model.Filter{}, "", messages.MaxSinks)
+		return all
+	})
+	if err != nil {
+		return nil // the node leaves the network, or has not joined it: the next change tells
+	}
+	return all
+}
+
+func (m modelSinks) Open(ctx context.Context, s *messages.Sink) (sink.Target, error) {
+	return sink.Open(ctx, s, func(name string) (string, error) { return m.node.Secret(ctx, name) })
+}
+
+// ofSinks tells how far the sinks of the network are with a partition that is led here.
+func (f *nodeFigures) ofSinks(to scrape, group string, r *replica) {
+	for _, o := range (modelSinks{localModel{f.node}}).known() {
+		var behind, missed int64
+		failing := false
+		_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read tells nothing
+			for _, p := range sinks.List(view, o.Id) {
+				behind, missed, failing = behind+p.Behind, missed+p.Missed, failing || p.Failing != 0
+			}
+			return nil
+		})
+		to.put(f.sinkBehind, float64(behind), group, o.Name)
+		to.put(f.sinkMissed, float64(missed), group, o.Name)
+		to.flag(f.sinkFailing, failing, group, o.Name)
+	}
+}

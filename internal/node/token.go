@@ -1,0 +1,71 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/client/credentials"
+	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// tokenLimit bounds the wait for a node's answer.
+const tokenLimit = 20 * time.Second
+
+// AdminToken gets an admin's token for whoever can read a data directory, from the node that runs on it. address is that of
+// its API; empty: it is looked for among this user's nodes. user is added if there is none; empty: the one of this process.
+func AdminToken(ctx context.Context, data, address, user string) (*messages.Credential, error) {
+	secret, err := trust.ReadFile(filepath.Join(data, trust.SecretFile))
+	if errors.Is(err, fs.ErrNotExist) { // nodes that were started without --data share one
+		secret, err = trust.ReadFile(Config{}.secretPath(filepath.Clean(data)))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s has no %s: it is no data directory, or one of an open network, which needs no token", data, trust.SecretFile)
+	}
+	if err != nil {
+		return nil, err
+	}
+	authority, err := secret.Authority(time.Now)
+	if err != nil {
+		return nil, err
+	}
+	if address = cmp.Or(credentials.Host(address), apiOf(data)); address == "" {
+		return nil, fmt.Errorf("no node of this user is found that runs on %s: start it, or say where it is with --api HOST:PORT", data)
+	}
+	ctx, cancel := context.WithTimeout(ctx, tokenLimit)
+	defer cancel()
+	user = cmp.Or(user, systemUser())
+	client := authority.Client()
+	defer client.CloseIdleConnections()
+	made, err := messagesconnect.NewAccessClient(client, "https://"+address).Login(ctx, connect.NewRequest(&messages.LoginRequest{User: user, Proof: secret.Proof(time.Now(), user)}))
+	if err != nil {
+		return nil, fmt.Errorf("ask the node at %s: %w", address, cmp.Or(errors.Unwrap(err), err))
+	}
+	return made.Msg, nil
+}
+
+// apiOf finds the node that runs on a data directory; "": none is found.
+func apiOf(data string) string {
+	who, unread := identity.Read(data)
+	dir, err := discovery.Dir()
+	if unread != nil || err != nil {
+		return ""
+	}
+	live, _ := discovery.Live(dir) // then none is found
+	for _, e := range live {
+		if e.Node == string(who.Node) {
+			return e.API
+		}
+	}
+	return ""
+}

@@ -1,0 +1,306 @@
+package node
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// secretPath is where the network's secret is kept. The nodes that a user starts without a data
+// directory of their own are of one network, and share one file.
+func (c Config) secretPath(data string) string {
+	if c.Data == "" {
+		return filepath.Join(filepath.Dir(data), trust.SecretFile)
+	}
+	return filepath.Join(data, trust.SecretFile)
+}
+
+// sharedSecret names the file for other nodes of the same user; "": the network has no secret.
+func (c Config) sharedSecret(data string) string {
+	path := c.secretPath(data)
+	if _, err := os.Stat(path); err != nil && c.Access != model.Closed && c.Secret == "" && c.invite() == "" {
+		return ""
+	}
+	return path
+}
+
+// mayHaveSecret says whether the node may come to have the secret of a closed network.
+func (c Config) mayHaveSecret() bool {
+	if c.Access == model.Closed || c.Secret != "" || c.invite() != "" {
+		return true
+	}
+	data, network := c.Data, ""
+	if data == "" {
+		home, err := dataHome()
+		if err != nil {
+			return false
+		}
+		data = home
+	} else if who, err := identity.Read(data); err == nil {
+		if network = who.Network; who.Closing {
+			return true
+		}
+	}
+	_, err := os.Stat(filepath.Join(data, trust.SecretFile))
+	return err == nil || c.foundsClosed(network)
+}
+
+// foundsClosed says whether a new network that the node founds is closed without anybody having said so.
+// network is the one that the node belongs to.
+func (c Config) foundsClosed(network string) bool {
+	return c.founds(network) && (c.Expect == 0 || loopback(c.Bind))
+}
+
+// founds says whether the node may found a network of which nobody has said whether it is open.
+func (c Config) founds(network string) bool {
+	level, err := c.featureLevel()
+	return err == nil && level >= messages.LevelAccess && network == "" && c.Access == "" && !c.Insecure && (len(c.Join) == 0 || c.Expect > 0 && c.invite() == "")
+}
+
+// trustsLocal says whether the user that the node runs as needs no token on this machine.
+func (c Config) trustsLocal() bool { return c.LocalTrust && len(c.Hosts) == 0 }
+
+// makeSecret gives the closed network that the node is about to found its secret, so that others find it from
+// the moment on when they find the node. Nobody else takes a place on this machine meanwhile.
+func (c Config) makeSecret(data, network, runtime string) error {
+	if !c.founds(network) {
+		return nil
+	}
+	live, err := discovery.Live(runtime)
+	if err != nil || c.Data == "" && c.Expect == 0 && slices.ContainsFunc(live, func(e discovery.Entry) bool { return e.Slot != discovery.NoSlot }) {
+		return err // it joins them
+	}
+	if !c.foundsClosed(network) || c.Secret != "" {
+		return nil
+	}
+	secret := trust.NewSecret()
+	for _, e := range live {
+		switch listed := c.joinsNeighbour(e.Gossip); {
+		case c.Expect == 0:
+		case listed && e.Secret == "":
+			return nil // that network is open
+		case e.Secret != "" && (listed || e.Network == ""): // they found one together, and it was there first
+			if secret, err = trust.ReadFile(e.Secret); err != nil {
+				return err
+			}
+		}
+	}
+	_, err = secret.WriteNew(c.secretPath(data))
+	return err
+}
+
+// makeRestored gives a closed network that was restored another secret at the same moment, or that of the nodes which are
+// here already to join it. An invite among its flags is to the network of before.
+func (c Config) makeRestored(data string, who identity.Identity, runtime string) error {
+	if !who.Closing || who.Network == "" || c.Access == model.Open || c.Secret != "" {
+		return nil
+	}
+	live, err := discovery.Live(runtime)
+	if err != nil {
+		return err
+	}
+	secret := trust.NewSecret()
+	for _, e := range live {
+		if e.Secret != "" && e.Network == "" && c.joinsNeighbour(e.Gossip) {
+			if secret, err = trust.ReadFile(e.Secret); err != nil {
+				return err
+			}
+		}
+	}
+	_, err = secret.WriteNew(c.secretPath(data))
+	return err
+}
+
+// invite is the invite among what the node is to join; "": there is none.
+func (c Config) invite() string {
+	if i := slices.IndexFunc(c.Join, trust.IsInvite); i >= 0 {
+		return c.Join[i]
+	}
+	return ""
+}
+
+// joins are the gossip addresses that the node was told to join, those in an invite included.
+func (c Config) joins() (out []string) {
+	for _, address := range c.Join {
+		if invite, err := trust.ReadInvite(address); trust.IsInvite(address) && err == nil {
+			out = append(out, invite.Gossip()...)
+		} else {
+			out = append(out, address)
+		}
+	}
+	return out
+}
+
+// openTrust finds the secret of the network, if it has one, and what follows from it.
+func (n *Node) openTrust() error {
+	if err := n.openCertificate(); err != nil {
+		return err
+	}
+	secret, err := n.findSecret()
+	if err != nil {
+		return err
+	}
+	if secret == nil && !n.config.Insecure && !loopback(n.config.Bind) {
+		return n.config.exposed()
+	}
+	if err := n.openKeys(secret); err != nil || secret == nil {
+		return err
+	}
+	authority, err := secret.Authority(n.boundary.now)
+	if err != nil {
+		return err
+	}
+	names := []string{n.config.Bind, n.config.Advertise}
+	if host, err := os.Hostname(); err == nil {
+		names = append(names, host)
+	}
+	n.identity = authority.Identity(n.self.Node, append(names, n.config.Hosts...)...)
+	if err := n.resumeRotation(); err != nil {
+		return err
+	}
+	return n.writeAuthority()
+}
+
+// findSecret gives the secret that the node was started with, has kept, is invited to, or finds
+// with its neighbours; a node that founds a closed network makes one. nil: there is none.
+func (n *Node) findSecret() (*trust.Secret, error) {
+	path := n.config.secretPath(n.place.path)
+	given := func(secret *trust.Secret, err error) (*trust.Secret, error) {
+		if err != nil {
+			return nil, err
+		}
+		kept, err := secret.WriteNew(path)
+		if err == nil && string(kept.Bytes()) != string(secret.Bytes()) {
+			err = messages.Errorf(messages.Conflict, "start node", n.name(), "%s holds another secret than the one that it was given", path).
+				WithHint("to go over to the new one, stop all nodes, remove that file on each, and start them with it")
+		}
+		return kept, err
+	}
+	kept, err := trust.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if text := n.config.invite(); text != "" && (kept != nil || n.config.Secret == "") {
+		invite, err := trust.ReadInvite(text)
+		if err != nil {
+			return nil, err
+		}
+		if kept == nil {
+			return given(invite.Join(n.stopping))
+		}
+		if !invite.For(kept) {
+			return n.changedWhileAway(invite, kept, path)
+		}
+	}
+	if n.config.Secret != "" {
+		secret, err := trust.ReadFile(n.config.Secret)
+		if err == nil && kept != nil && n.hadSecret(secret) {
+			return kept, nil // it is started as before the secret changed
+		}
+		return given(secret, err)
+	}
+	if kept != nil {
+		return kept, nil
+	}
+	neighbour, others, err := n.awaitNeighbour()
+	if err != nil {
+		return nil, err
+	}
+	if neighbour != "" {
+		return given(trust.ReadFile(neighbour))
+	}
+	if n.config.Access != model.Open && n.place.directory.Identity().Closing { // it was restored
+		return given(trust.NewSecret(), nil)
+	}
+	if n.config.Access != model.Closed {
+		return nil, nil
+	}
+	if n.network() != "" || others || len(n.config.Join) > 0 && n.config.Expect == 0 {
+		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "the network has no secret yet, so that --access closed would keep nobody out").
+			WithHint("stop all of its nodes, and start each with --network-secret and the same file; docs/operations/security.md shows how")
+	}
+	if n.config.Expect > 0 {
+		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "nodes that found a closed network together need one secret").
+			WithHint("start each with --network-secret and the same file")
+	}
+	return given(trust.NewSecret(), nil)
+}
+
+// hadSecret says whether a secret is one that the network's own has followed.
+func (n *Node) hadSecret(s *trust.Secret) bool {
+	keys, err := trust.OpenKeys(n.beside(trust.KeysFile), nil)
+	return err == nil && keys.Had(s)
+}
+
+// peerNetwork is what peers talk over: encrypted, if the network has a secret.
+func (n *Node) peerNetwork() peer.Network {
+	if n.identity == nil {
+		return n.boundary.network
+	}
+	return n.identity.Network(n.boundary.network)
+}
+
+// gossipKey is the key that was given, else the one that follows from the secret.
+func (n *Node) gossipKey() ([]byte, error) {
+	key, err := n.config.gossipKey()
+	if key == nil && n.identity != nil {
+		key = n.identity.Authority().GossipKey()
+	}
+	return key, err
+}
+
+// front lets clients of other machines speak TLS, if the network has a secret.
+func (n *Node) front(l net.Listener) net.Listener {
+	if n.certificate != nil {
+		return trust.Front(l, n.certificate.Serve(n.identity), n.config.Insecure)
+	}
+	if n.identity == nil {
+		return l
+	}
+	return trust.Front(l, n.identity.Serve(), n.config.Insecure)
+}
+
+// url is where clients reach the API.
+func (n *Node) url() string {
+	if n.identity != nil && !n.config.Insecure && !loopback(n.config.Bind) {
+		return "https://" + n.info.GetApiAddress()
+	}
+	return "http://" + n.info.GetApiAddress()
+}
+
+// access is what the API is told of who may do what.
+func (n *Node) access() api.Access {
+	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Seal: n.Seal, Nodes: everyone{n}, LoginAt: n.loginAt}
+	if n.config.trustsLocal() {
+		a.Founder = systemUser()
+	}
+	if n.identity != nil {
+		a.Invites, a.Rotate = n.identity.Invites(n.publicAddresses), n.rotate
+	}
+	return a
+}
+
+// publicAddresses are the APIs that a node of another machine can reach, this one's first.
+func (n *Node) publicAddresses() []string {
+	out := []string{n.info.GetApiAddress()}
+	for _, m := range n.gossip.Members() {
+		if address := m.Info.GetApiAddress(); m.Alive && !slices.Contains(out, address) && len(out) < maxInviters {
+			out = append(out, address)
+		}
+	}
+	return out
+}
+
+// maxInviters bounds the addresses in an invite, which people copy.
+const maxInviters = 3

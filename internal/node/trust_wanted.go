@@ -1,0 +1,112 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// accessPause is how long a change of the network's access waits before it is tried again.
+const accessPause = time.Second
+
+// wantedAccess is what the network is to become; "": what it is.
+func (n *Node) wantedAccess() string {
+	if n.config.Access == "" && n.place.directory.Identity().Closing {
+		return model.Closed
+	}
+	return n.config.Access
+}
+
+// closeNew notes that the network which the node founds is closed, unless somebody said otherwise. The model can
+// say so only when it knows users: should the node end before, it goes on from here.
+func (n *Node) closeNew() error {
+	c := n.config
+	if n.identity == nil || n.level < messages.LevelAccess || c.Access != model.Closed && (c.Access != "" || c.Insecure) {
+		if c.Access == "" && !c.Insecure && c.Expect > 0 {
+			n.say("the network is open to whoever reaches it; docs/operations/security.md says how to found a closed one")
+		}
+		return nil
+	}
+	if !c.trustsLocal() {
+		n.say("everybody shows a token here; the first admin gets one with: flow-node token --data %s", n.place.path)
+	}
+	if !loopback(c.Bind) {
+		n.say("other machines join with what this prints: flowcli node invite")
+	}
+	return n.place.directory.SetClosing(true)
+}
+
+// trusts says whether all code that runs as the node does is from people who may do everything.
+func (n *Node) trusts() bool { return n.apart.Load() || n.place.directory.Identity().Closing }
+
+// setAccess makes the network open or closed, as the node was told at its start, or as it founded it.
+func (n *Node) setAccess(ctx context.Context) {
+	n.proposeWanted(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	n.heedNetwork() // so that whoever asks whether it is closed still hears so
+	if err := n.place.directory.SetClosing(false); err != nil {
+		n.log.Warn("note that the network is closed", "error", err)
+	}
+}
+
+// proposeWanted has the model say what the network is to be. What somebody has said of a new one goes before.
+func (n *Node) proposeWanted(ctx context.Context) {
+	wanted, founds := n.wantedAccess(), n.place.directory.Identity().Closing
+	for wanted != "" && ctx.Err() == nil {
+		changed := n.changes.changed()
+		var id string
+		var level uint32
+		var now *messages.Network
+		_, err := see(n, func(v kv.View) any {
+			id, _, _ = model.Network(v)
+			o, _ := model.Get(v, messages.Kind_KIND_NETWORK, id)
+			now, level = o.GetNetwork(), model.FeatureLevel(v)
+			return nil
+		})
+		is := now.GetAccess()
+		if err == nil && id != "" && (is == wanted || is == "" && wanted == model.Open || is != "" && founds && n.config.Access == "") {
+			return
+		}
+		if err == nil && id != "" && level >= messages.LevelAccess {
+			if err := n.proposeAccess(ctx, id, wanted, founds && level >= messages.LevelApart); err == nil {
+				n.say("the network is %s", wanted)
+				return
+			} else if ctx.Err() == nil {
+				n.log.Warn("set the network's access", "access", wanted, "error", err)
+			}
+			changed = nil
+		}
+		select {
+		case <-changed:
+		case <-time.After(accessPause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// proposeAccess makes the network open or closed. apart: it also keeps code apart from the nodes that is not from an admin.
+func (n *Node) proposeAccess(ctx context.Context, network, access string, apart bool) error {
+	if access == model.Closed && !n.place.directory.Identity().Closing {
+		if err := n.api.Guard().PrepareClosing(ctx); err != nil {
+			return err
+		}
+	}
+	fields := []string{"network.access"}
+	if apart {
+		fields = append(fields, "network.apart")
+	}
+	limited, cancel := context.WithTimeout(ctx, expiryLook)
+	defer cancel()
+	reply, _, err := n.router.Propose(limited, messages.Meta, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: network, Fields: fields,
+		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Access: access, Apart: apart}}}})
+	if err != nil {
+		return fmt.Errorf("make the network %s: %w", access, err)
+	}
+	return reply.GetError().Err()
+}

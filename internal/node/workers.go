@@ -1,0 +1,119 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/elasticcode/flow/actors"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+)
+
+// process is a worker as package worker has it.
+type process interface {
+	Send(...worker.Work) error
+	Recall() int
+	Resume()
+	Terminate(grace time.Duration)
+	Kill()
+	PID() int
+	Dir() string
+	Used() (memory int64, cpu time.Duration)
+	Printed(*messages.PrintedQuery) *messages.PrintedAnswer
+}
+
+// startWorker starts a worker as package worker does.
+type startWorker func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error)
+
+// workers gives the actors what a launcher starts, in the actors' words.
+type workers struct {
+	start startWorker
+	alive *atomic.Int64 // processes that were started and have not ended
+	// variables gives the values of a processor's secrets, by the variables that functions find them in.
+	variables func(ctx context.Context, secrets []string) (map[string]string, error)
+	// token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
+	token func(processor, shared string) (token string, end func())
+}
+
+// equip gives a worker that is about to start its secrets and its token. end takes the token back.
+func (w workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
+	if w.variables == nil {
+		return func() {}, nil
+	}
+	if env.Variables, err = w.variables(ctx, env.Secrets); err != nil {
+		return nil, err
+	}
+	if env.Files, err = w.variables(ctx, env.SecretFiles); err != nil || w.token == nil {
+		return func() {}, err
+	}
+	shared := ""
+	if env.Sharing != nil {
+		shared = env.Sharing.Code
+	}
+	env.Variables["FLOW_TOKEN"], end = w.token(env.Processor, shared)
+	env.Closed = true
+	return end, nil
+}
+
+func newWorkers(start startWorker) workers { return workers{start: start, alive: new(atomic.Int64)} }
+
+func (w workers) Start(ctx context.Context, env messages.Environment, events func(...actors.Event)) (actors.Worker, error) {
+	end, err := w.equip(ctx, &env)
+	if err != nil {
+		return nil, err
+	}
+	masked := maskOf(env.Variables, env.Files)
+	w.alive.Add(1)
+	p, err := w.start(ctx, env, func(some ...worker.Event) {
+		all := make([]actors.Event, len(some))
+		for i, e := range some {
+			all[i] = eventOf(masked.event(e))
+			if _, ended := e.(worker.Exited); ended {
+				w.alive.Add(-1)
+				end()
+			}
+		}
+		events(all...)
+	})
+	if err != nil {
+		w.alive.Add(-1)
+		end()
+		return nil, err
+	}
+	return workerProcess{p, masked}, nil
+}
+
+type workerProcess struct {
+	process
+	masked *mask
+}
+
+func (p workerProcess) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
+	return p.masked.printed(p.process.Printed(q))
+}
+
+func (p workerProcess) Send(some ...actors.Work) error {
+	all := make([]worker.Work, len(some))
+	for i, w := range some {
+		all[i] = worker.Work{Call: w.Call, Attempt: w.Attempt, Function: w.Function,
+			Arguments: w.Arguments, Socket: w.Socket, Tracking: w.Tracking, Trace: w.Trace}
+	}
+	return p.process.Send(all...)
+}
+
+func eventOf(e worker.Event) actors.Event {
+	switch e := e.(type) {
+	case worker.Begun:
+		return actors.Begun{Call: e.Call, Attempt: e.Attempt}
+	case worker.Lends:
+		return actors.Lends{}
+	case worker.Wants:
+		return actors.Wants{}
+	case *worker.Done:
+		return (*actors.Done)(e)
+	case worker.Exited:
+		return actors.Exited{Reason: e.Reason, Tail: e.Tail, Log: e.Log, Spared: e.Spared, Excess: e.Excess}
+	}
+	return actors.Ready{}
+}

@@ -1,0 +1,135 @@
+package apply
+
+import (
+	"slices"
+
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// signalFull tells the sockets whose plugs lead to a socket when it has become full,
+// and when it has room again. It follows every change of a socket.
+func (ctx *Context) signalFull(k *socket.Socket) {
+	full, stuffed := k.Crowded()
+	if full == k.Full && slices.Equal(stuffed, k.Stuffed) {
+		return
+	}
+	before := Throttled(k, k.Config)
+	k.Full, k.Stuffed = full, stuffed
+	ctx.tellChange(k, before, Throttled(k, k.Config))
+}
+
+// Source is a socket whose plug leads to another one.
+type Source struct {
+	Socket    string
+	Partition messages.GroupID
+}
+
+// Throttled gives the sockets that are held back by a socket as it is, were this its
+// configuration, and its queue when what is published cannot be taken. Not those
+// in a cycle with it, which could wait for each other without end; nor those that
+// feed an input of its gate which is not full: what it lacks comes from them.
+func Throttled(k *socket.Socket, c *messages.ConfigureSocket) (all []Source) {
+	for _, p := range c.GetIncoming() {
+		from := Source{p.Source, messages.GroupID(p.Partition)}
+		if !p.Cyclic && !slices.Contains(all, from) && (k.Full || len(k.Stuffed) > 0 && feedsOnly(c, from, k.Stuffed)) {
+			all = append(all, from)
+		}
+	}
+	if c.GetQueue() != "" && k.Full {
+		all = append(all, Source{c.Queue, messages.GroupID(c.QueuePartition)})
+	}
+	return all
+}
+
+// feedsOnly says whether a source feeds some of the inputs of a gate, and no other
+// one.
+func feedsOnly(c *messages.ConfigureSocket, from Source, stuffed []string) (feeds bool) {
+	inputs := gate.Inputs(c)
+	for _, p := range c.Incoming {
+		if p.Source != from.Socket {
+			continue
+		}
+		in, ok := gate.ForPlug(c, inputs, p.Plug, p.Argument)
+		if ok && !slices.Contains(stuffed, in.Key) {
+			return false
+		}
+		feeds = feeds || ok
+	}
+	return feeds
+}
+
+// tellChange tells those who are not held back any more, and those who are from
+// now on.
+func (ctx *Context) tellChange(k *socket.Socket, before, after []Source) {
+	in := func(all []Source) func(Source) bool {
+		return func(from Source) bool { return slices.Contains(all, from) }
+	}
+	ctx.tellSources(k, slices.DeleteFunc(slices.Clone(before), in(after)), false)
+	ctx.tellSources(k, slices.DeleteFunc(slices.Clone(after), in(before)), true)
+}
+
+func (ctx *Context) tellSources(k *socket.Socket, sources []Source, full bool) {
+	var far []messages.GroupID
+	for _, from := range sources {
+		if from.Partition == ctx.Group {
+			ctx.Throttle(from.Socket, k.ID, full)
+		} else if !slices.Contains(far, from.Partition) {
+			far = append(far, from.Partition)
+		}
+	}
+	for _, partition := range far {
+		m := &messages.Throttle{Target: k.ID, Full: full}
+		for _, from := range sources {
+			if from.Partition == partition {
+				m.Sources = append(m.Sources, from.Socket)
+			}
+		}
+		command, err := messages.NewCommand(m)
+		if err != nil {
+			Fail("encode that socket %s is full: %v", k.ID, err)
+		}
+		outbox.Put(ctx.Tx, partition, command)
+	}
+}
+
+// Throttle notes that a target of a socket is full, or is not any more.
+func (ctx *Context) Throttle(id, target string, full bool) {
+	k, ok := ctx.Socket(id)
+	if !ok {
+		return
+	}
+	at := slices.Index(k.Blocked, target)
+	switch {
+	case full && at < 0:
+		k.Blocked = append(k.Blocked, target)
+	case !full && at >= 0:
+		k.Blocked = slices.Delete(k.Blocked, at, at+1)
+	default:
+		return
+	}
+	ctx.Settle(k)
+}
+
+// Rewire tells sockets whose plugs do not lead to a full socket any more, and
+// those whose plugs do from now on. With other bounds it is judged anew whether the
+// socket is full: a bound that was raised holds nobody back until it is reached.
+func (ctx *Context) Rewire(k *socket.Socket, c *messages.ConfigureSocket) {
+	before := Throttled(k, k.Config)
+	if c.MaxLength != k.Config.MaxLength || c.MaxLengthBytes != k.Config.MaxLengthBytes {
+		k.Full, k.Stuffed = k.CrowdedAnew(c)
+	}
+	ctx.tellChange(k, before, Throttled(k, c))
+}
+
+// LearnFullTargets tells a socket that is new here which of its targets are full.
+func (ctx *Context) LearnFullTargets(k *socket.Socket) {
+	for _, p := range k.Config.Plugs {
+		target, ok := ctx.Socket(p.Target)
+		if ok && slices.Contains(Throttled(target, target.Config), Source{k.ID, ctx.Group}) && !slices.Contains(k.Blocked, p.Target) {
+			k.Blocked = append(k.Blocked, p.Target)
+		}
+	}
+}

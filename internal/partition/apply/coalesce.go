@@ -1,0 +1,99 @@
+package apply
+
+import (
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Coalesced is the calls of neighbouring commands of an entry that came to one socket and are alike. They are answered
+// and counted one by one, as they come, and written together as one block. Those that find a free credit begin at once;
+// the others, behind them, are one range in the mailbox and one in the index, and have no record of their own until they
+// are leased. Whatever else is done writes them first (FlushCoalesced), so that nobody sees a call that is not written yet.
+type Coalesced struct {
+	call.Row
+	socket *socket.Socket
+	alike  *messages.Call // what they have in common, with the first one's place
+	size   uint64         // of the latest one's arguments
+	latest int64          // when the latest id was made of all calls before
+}
+
+// Fits says whether a command may be for one more of its calls.
+func (r *Coalesced) Fits(e *messages.Enqueue, now int64) bool {
+	return r.Len() > 0 && e.Socket == r.socket.ID && e.Owner == r.alike.Owner && e.Priority == r.alike.Priority && now == r.alike.Received && plain(e)
+}
+
+// plain says that a call comes from a client and begins a run of its own.
+func plain(e *messages.Enqueue) bool {
+	return !e.ToGate && len(e.Tracking)+len(e.Parent)+len(e.Taskparent)+len(e.Flowparent)+len(e.Trace) == 0
+}
+
+// Coalesce adds a new call to those before it, or begins anew with it. It refuses a call that expires, or has values kept
+// elsewhere: that one needs a record. A call that begins at once does not stand behind those that wait.
+func (ctx *Context) Coalesce(k *socket.Socket, id messages.CallID, e *messages.Enqueue, size uint64, direct bool) bool {
+	fits := plain(e) && k.Config.MessageTtl <= 0 && len(e.Arguments.References()) == 0
+	if direct && ctx.Coalesced.Begun() < ctx.Coalesced.Len() {
+		ctx.FlushCoalesced()
+	}
+	if !fits || !ctx.Coalesced.Add(id, e.Content, e.Arguments, size) {
+		ctx.FlushCoalesced()
+		if !fits || !ctx.Coalesced.Add(id, e.Content, e.Arguments, size) {
+			return false
+		}
+	}
+	latest := ctx.Partition.Latest
+	ctx.AssignPlaces(id, &ctx.Partition.Seq, 1)
+	if ctx.Coalesced.Len() == 1 {
+		ctx.Coalesced.socket, ctx.Coalesced.latest = k, latest
+		first := &call.Record{Call: &messages.Call{
+			Socket: k.ID, Name: k.Config.Name, State: messages.CallState_QUEUED,
+			Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority,
+		}}
+		first.Note(ctx.Now, call.Received, "")
+		ctx.Coalesced.alike = first.Call
+	}
+	ctx.Coalesced.size = size
+	return true
+}
+
+// BeginLatest is the record of the latest of the coalesced calls, which begins at once.
+func (r *Coalesced) BeginLatest() *call.Record { return r.Begin(r.alike, r.size) }
+
+// CountWaiting counts the latest of the coalesced calls, which waits.
+func (ctx *Context) CountWaiting(k *socket.Socket, size uint64) {
+	k.Box.Await()
+	ctx.Enter(k, messages.CallState_QUEUED, size)
+	ctx.Settle(k)
+}
+
+// FlushCoalesced writes the coalesced calls as one block.
+func (ctx *Context) FlushCoalesced() {
+	r := &ctx.Coalesced
+	n, begun := uint64(r.Len()), uint64(r.Begun())
+	if n == 0 {
+		return
+	}
+	calls := seqrange.Range{First: r.alike.Seq + begun, Last: r.alike.Seq + n - 1}
+	if n == 1 {
+		ctx.putSingle()
+	} else {
+		calls.Block = calls.Last
+		ctx.Recent.Calls.PutRow(ctx.Tx, r.alike, &r.Row, r.latest)
+	}
+	if begun < n {
+		seqrange.Put(ctx.Tx, stateindex.Socket(r.socket.Number, stateindex.Open), calls)
+		r.socket.Box.PutAwaited(ctx.Tx, mailbox.Entry{Priority: r.alike.Priority, Range: calls})
+	}
+	r.Clear()
+}
+
+// putSingle writes a call that no other came to.
+func (ctx *Context) putSingle() {
+	rec, arguments := ctx.Coalesced.Only(ctx.Coalesced.alike, ctx.Coalesced.size)
+	call.Remember(ctx.Tx, rec.ID(), rec.Seq)
+	call.PutEncoded(ctx.Tx, rec.Seq, arguments)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}

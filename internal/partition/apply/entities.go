@@ -1,0 +1,103 @@
+package apply
+
+import (
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// CheckID refuses an id that cannot be part of a key.
+func CheckID(op, what, id string) *messages.Error {
+	if id == "" || len(id) > MaxID {
+		return messages.Errorf(messages.Invalid, op, what+" "+id, "an id has 1 to %d bytes", MaxID)
+	}
+	return nil
+}
+
+// SlotsOf gives the slots that run a processor.
+func (ctx *Context) SlotsOf(p *processor.Processor) (all []*slot.Slot) {
+	for _, index := range p.Credits.Indexes() {
+		name, _ := slot.Named(ctx.Tx, p.ID, index)
+		l, ok := ctx.Slot(name)
+		if !ok {
+			Fail("processor %s has a credit %d that no slot stands for", p.ID, index)
+		}
+		all = append(all, l)
+	}
+	return all
+}
+
+// NewSocket makes a socket that is not known yet, and gives it its number.
+func (ctx *Context) NewSocket(id string) *socket.Socket {
+	ctx.Partition.sockets++
+	k := &socket.Socket{ID: id, Number: ctx.Partition.sockets, Config: new(messages.ConfigureSocket)}
+	k.Box.Socket, k.Ended.Socket = k.Number, k.Number
+	ctx.Sockets.Add(id, k)
+	return k
+}
+
+// Entities are the sockets, processors and slots that are loaded.
+type Entities struct {
+	Sockets    entityCache[string, *socket.Socket]
+	Processors entityCache[string, *processor.Processor]
+	Slots      entityCache[slot.Name, *slot.Slot]
+}
+
+// Socket gives a socket by its id.
+func (ctx *Context) Socket(id string) (*socket.Socket, bool) {
+	if k, ok := ctx.Sockets.get(id); ok {
+		return k, true
+	}
+	k, ok := socket.Load(ctx.Tx, id, &ctx.Recent.sockets)
+	if ok {
+		ctx.Sockets.Add(id, k)
+	}
+	return k, ok
+}
+
+// MustSocket gives the socket of a call, which is kept for as long as the call.
+func (ctx *Context) MustSocket(id string) *socket.Socket {
+	k, ok := ctx.Socket(id)
+	if !ok {
+		Fail("socket %s is gone, and a call of it is there", id)
+	}
+	return k
+}
+
+// SocketByNumber gives a socket by its number.
+func (ctx *Context) SocketByNumber(number uint32) *socket.Socket {
+	if k, ok := ctx.Sockets.Among(func(k *socket.Socket) bool { return k.Number == number }); ok {
+		return k
+	}
+	return ctx.MustSocket(socket.ID(ctx.Tx, number))
+}
+
+// Processor gives a processor; one that is not known yet is empty.
+func (ctx *Context) Processor(id string) *processor.Processor {
+	if p, ok := ctx.Processors.get(id); ok {
+		return p
+	}
+	p := processor.Load(ctx.Tx, id, &ctx.Recent.processors)
+	ctx.Processors.Add(id, p)
+	return p
+}
+
+// Slot gives a slot by its name.
+func (ctx *Context) Slot(n slot.Name) (*slot.Slot, bool) {
+	if l, ok := ctx.Slots.get(n); ok {
+		return l, true
+	}
+	l, ok := slot.Load(ctx.Tx, n)
+	if ok {
+		ctx.Slots.Add(n, l)
+	}
+	return l, ok
+}
+
+// RemoveSlot takes a slot out of the state.
+func (ctx *Context) RemoveSlot(l *slot.Slot) {
+	l.Unbind(ctx.Tx)
+	l.Delete(ctx.Tx)
+	ctx.Slots.Drop(l.Name)
+}

@@ -1,0 +1,48 @@
+package calls
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
+)
+
+// answer takes a workflow in the place of a result. The attempt is over, and its slot is
+// free; the call waits, and ends as the workflow does.
+func answer(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	start := new(messages.StartWorkflow)
+	if err := proto.Unmarshal(c.Workflow, start); err != nil {
+		endFailed(ctx, k, rec, &messages.Failure{Type: "bad_result", Message: "the workflow that it answered with cannot be read: " + err.Error()})
+		return
+	}
+	rec.Note(ctx.Now, call.Postrun, howLong(c))
+	ctx.Leave(k, rec.State, rec.Size)
+	rec.State, rec.Expires, rec.Session, rec.Slot = messages.CallState_QUEUED, 0, "", ""
+	rec.Workflow = rec.AnswerID().Bytes()
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Seq, Answer: start})
+}
+
+// EndAnswered ends a call as the workflow has ended that its function answered with. One
+// that has ended before stays as it is.
+func EndAnswered(ctx *apply.Context, seq uint64, m *messages.EndedStep) {
+	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, seq)
+	if !ok || stateindex.Of(rec.State) != stateindex.Open {
+		return
+	}
+	k := ctx.MustSocket(rec.Socket)
+	if m.State == messages.CallState_CANCELLED {
+		endCancelled(ctx, k, rec, "the workflow that it answered with was cancelled")
+		return
+	}
+	if m.State != messages.CallState_FINISHED {
+		rec.Error = m.Error
+	}
+	Terminate(ctx, k, rec, m.State, plugs.Ending{Result: m.Result})
+}

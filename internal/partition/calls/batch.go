@@ -1,0 +1,117 @@
+package calls
+
+import (
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// EnqueueBatch accepts calls of one socket as one block: all of them or none.
+func EnqueueBatch(ctx *apply.Context, e *messages.EnqueueBatch) (*messages.Reply, *messages.Error) {
+	count := len(e.Arguments)
+	if count == 0 || count > messages.MaxBatch {
+		return nil, messages.Errorf(messages.Invalid, OpRun, "batch", "%d calls: want 1 to %d", count, messages.MaxBatch)
+	}
+	first, refusal := ReadID(ctx, e.First, count)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if reply, refusal, known := answerRepeatedBatch(ctx, first, e); known {
+		return reply, refusal
+	}
+	total, refs := uint64(0), []messages.Reference(nil)
+	for _, a := range e.Arguments {
+		total += call.Size(a)
+		refs = append(refs, a.References()...)
+	}
+	k, refusal := openSocket(ctx, first, e.Socket, e.Arguments...)
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, OpRun, k.String, refs)
+	}
+	if refusal == nil {
+		refusal = CheckCapacity(k, count, total)
+	}
+	if refusal != nil && count > 1 && errors.Is(refusal, messages.Exhausted) && plant.On(plant.BatchCut) {
+		cut := proto.CloneOf(e)
+		cut.Arguments = cut.Arguments[:count/2]
+		return EnqueueBatch(ctx, cut)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	acceptBlock(ctx, k, first, e, total)
+	values.AddNames(ctx, refs)
+	return apply.Enqueued(first, messages.CallState_QUEUED, false), nil
+}
+
+// answerRepeatedBatch answers a batch of which an id is known.
+func answerRepeatedBatch(ctx *apply.Context, first messages.CallID, e *messages.EnqueueBatch) (reply *messages.Reply, refusal *messages.Error, known bool) {
+	if ctx.IsNew(first) {
+		return nil, nil, false
+	}
+	if place, ok := call.Taken(ctx.Tx, first, len(e.Arguments)); ok {
+		reply, refusal = answerKnownBatch(ctx, first, place, e)
+		return reply, refusal, true
+	}
+	d, ok := retention.Remembered(ctx, first, len(e.Arguments))
+	switch {
+	case !ok:
+		return nil, nil, false
+	case d.First != first || int(d.Count) != len(e.Arguments):
+		return nil, otherContent(first), true
+	}
+	reply, refusal = answerDropped(ctx, first, d, e.Content)
+	return reply, refusal, true
+}
+
+// answerKnownBatch answers a batch of which an id is known: it must be the very
+// same batch, or the one call that it is a batch of.
+func answerKnownBatch(ctx *apply.Context, first messages.CallID, place call.Place, e *messages.EnqueueBatch) (*messages.Reply, *messages.Error) {
+	known := seqrange.One(place.Seq)
+	if place.Block != 0 && !place.Row {
+		known = call.OpenBlock(ctx.Tx, place.Block).Range()
+	}
+	if known.First != place.Seq || known.Len() != uint64(len(e.Arguments)) {
+		return nil, otherContent(first)
+	}
+	return answerKnownCall(ctx, first, place, e.Content)
+}
+
+func acceptBlock(ctx *apply.Context, k *socket.Socket, first messages.CallID, e *messages.EnqueueBatch, size uint64) {
+	count := uint64(len(e.Arguments))
+	calls := seqrange.Range{First: ctx.Partition.Seq + 1, Last: ctx.Partition.Seq + count, Block: ctx.Partition.Seq + count}
+	ctx.AssignPlaces(first, &ctx.Partition.Seq, count)
+	run := messages.CallIDFrom(e.Tracking)
+	common := &call.Record{Call: &messages.Call{
+		Id: first.Bytes(), Socket: k.ID, Name: k.Config.Name, State: messages.CallState_QUEUED,
+		Owner: e.Owner, Received: ctx.Now, Seq: calls.First, Priority: e.Priority, Content: e.Content,
+		Tracking: run.Bytes(), // none: each call is a run of its own
+		Trace:    e.Trace, Parent: e.Parent,
+	}}
+	common.Note(ctx.Now, call.Received, "")
+	expires := expiry(ctx, k)
+	if expires != 0 {
+		ctx.SetTimer(timer.Timer{At: expires, Kind: timer.ExpireBlock, Target: timer.Seq(calls.Block)})
+	}
+	call.PutBlock(ctx.Tx, common.Call, e.Arguments, expires)
+	if !run.IsZero() {
+		seqrange.Put(ctx.Tx, stateindex.Run(run), calls)
+	}
+	seqrange.Put(ctx.Tx, stateindex.Socket(k.Number, stateindex.Open), calls)
+	k.Box.Put(ctx.Tx, mailbox.Entry{Priority: e.Priority, Range: calls})
+	k.Counts.Enter(messages.CallState_QUEUED, count, size)
+	ctx.Partition.Counts.Enter(messages.CallState_QUEUED, count, size)
+	ctx.Settle(k)
+}

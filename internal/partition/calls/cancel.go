@@ -1,0 +1,107 @@
+package calls
+
+import (
+	"slices"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Cancel ends a call, unless it has ended.
+func Cancel(ctx *apply.Context, place call.Place, reason string) *messages.Reply {
+	rec := call.At(ctx.Tx, place)
+	if stateindex.Of(rec.State) != stateindex.Open {
+		call.Fill(ctx.Tx, rec)
+		return ctx.Unchanged(CallReply(rec.Call))
+	}
+	return CallReply(stop(ctx, place, rec.Socket, reason).Call)
+}
+
+// Stop is Cancel for a call that the partition itself wants no more.
+func Stop(ctx *apply.Context, place call.Place, reason string) {
+	if rec := call.At(ctx.Tx, place); stateindex.Of(rec.State) == stateindex.Open {
+		stop(ctx, place, rec.Socket, reason)
+	}
+}
+
+func stop(ctx *apply.Context, place call.Place, socketID, reason string) *call.Record {
+	k := ctx.MustSocket(socketID)
+	rec := withdraw(ctx, k, place)
+	endCancelled(ctx, k, rec, reason)
+	return rec
+}
+
+// CallReply answers with a call.
+func CallReply(c *messages.Call) *messages.Reply {
+	return &messages.Reply{Result: &messages.Reply_Call{Call: &messages.CallReply{Call: c}}}
+}
+
+func endCancelled(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	rec.Note(ctx.Now, call.Cancelled, reason)
+	Terminate(ctx, k, rec, messages.CallState_CANCELLED, plugs.Ending{})
+}
+
+// withdraw takes a call that has not ended away from wherever it waits or runs,
+// so that it can be ended.
+func withdraw(ctx *apply.Context, k *socket.Socket, place call.Place) *call.Record {
+	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, place.Seq)
+	switch {
+	case !ok:
+		return withdrawFromBlock(ctx, k, place)
+	case k.Stage == socket.Workflow: // before it hears of a step that has ended, too
+		ctx.Workflows = slices.Insert(ctx.Workflows, 0, apply.WorkflowEvent{Place: rec.Seq, Do: (*workflow.Engine).Stop})
+	case rec.State == messages.CallState_RUNNING:
+		abortAttempt(ctx, rec)
+	case rec.Answered():
+		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Cancels: messages.CallIDFrom(rec.Workflow)})
+	case rec.RetryAt != 0:
+		timer.Drop(ctx.Tx, retryTimer(rec))
+	default:
+		unexpire(ctx, rec)
+		k.Box.Flush(ctx.Tx)
+		k.Box.Take(ctx.Tx, mailbox.Entry{Priority: rec.Priority, Range: seqrange.One(rec.Seq)}, rec.Seq)
+	}
+	return rec
+}
+
+func withdrawFromBlock(ctx *apply.Context, k *socket.Socket, place call.Place) *call.Record {
+	k.Box.Flush(ctx.Tx)
+	e, ok := k.Box.Find(ctx.Tx, call.OpenBlock(ctx.Tx, place.Block).Priority(), place.Seq)
+	if !ok {
+		apply.Fail("call %d has no record, and is in no mailbox", place.Seq)
+	}
+	seqrange.Cut(ctx.Tx, stateindex.Socket(k.Number, stateindex.Open), e.Range, place.Seq)
+	k.Box.Take(ctx.Tx, e, place.Seq)
+	rec, _ := ctx.Recent.Calls.Block(ctx.Tx, e.Block).Call(ctx.Tx, place.Seq)
+	return rec
+}
+
+// abortAttempt fences a running attempt. Its slot is asked to stop it; the credit is
+// free when the slot says that it has.
+func abortAttempt(ctx *apply.Context, rec *call.Record) {
+	l, ok := ctx.Slot(slot.Name{Session: rec.Session, Slot: rec.Slot})
+	if !ok {
+		apply.Fail("call %s runs at a slot that is gone", rec.ID())
+	}
+	i := l.Find(rec.ID(), rec.Attempt)
+	if i < 0 {
+		apply.Fail("call %s runs at a slot that does not hold it", rec.ID())
+	}
+	l.Leases[i].Aborting = !plant.On(plant.CancelUnfenced)
+	ctx.Effects = append(ctx.Effects, AbortEffect(l, l.Leases[i]))
+}
+
+// AbortEffect asks a slot to stop an attempt.
+func AbortEffect(l *slot.Slot, lease slot.Lease) *messages.Abort {
+	return &messages.Abort{Session: l.Session, Slot: l.Name.Slot, Call: lease.Call.Bytes(), Attempt: lease.Attempt}
+}

@@ -1,0 +1,291 @@
+package calls
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are those about calls that come together, and about how calls end.
+var Commands = []apply.Command{apply.On(EnqueueBatch), apply.On(Complete), apply.On(CompleteBatch)}
+
+// Complete ends an attempt. It counts only while the slot holds a lease of that
+// very attempt: a result that comes late, or twice, changes nothing.
+func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(c.Call)
+	if c.Outcome <= messages.Outcome_OUTCOME_UNSPECIFIED || c.Outcome > messages.Outcome_BAD_RESULT {
+		return nil, messages.Errorf(messages.Invalid, "complete", id.String(), "outcome %d is unknown", c.Outcome)
+	}
+	l, ok := ctx.Slot(slot.Name{Session: c.Session, Slot: c.Slot})
+	if !ok {
+		return stale(ctx, id), nil
+	}
+	i := l.Find(id, c.Attempt)
+	if i < 0 {
+		return stale(ctx, id), nil
+	}
+	lease := l.Leases[i]
+	if refusal := values.CheckPresent(ctx, "complete", id.String, givenBack(c)); refusal != nil {
+		return nil, refusal
+	}
+	if c.Outcome == messages.Outcome_CRASH {
+		crash(ctx, l, i, c)
+		return apply.Completed(lease.Aborting, load(ctx, lease.Seq)), nil
+	}
+	l.Remove(i)
+	ctx.UpdateCredit(l)
+	keepAborted(ctx, lease, c.Log)
+	rec := EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { outcome(ctx, k, rec, c) })
+	return apply.Completed(lease.Aborting, rec), nil
+}
+
+// givenBack is the large values among what a function gave back.
+func givenBack(c *messages.Complete) []messages.Reference {
+	refs := messages.References(c.Result, c.Output)
+	for _, r := range c.Routed {
+		refs = append(refs, messages.References(r.Value)...)
+	}
+	return refs
+}
+
+// CompleteBatch ends attempts one after the other. What becomes free is handed
+// out when all have ended.
+func CompleteBatch(ctx *apply.Context, b *messages.CompleteBatch) (*messages.Reply, *messages.Error) {
+	if n := len(b.Completes); n == 0 || n > messages.MaxCompletes {
+		return nil, messages.Errorf(messages.Invalid, "complete", "", "a batch has 1 to %d attempts, not %d", messages.MaxCompletes, n)
+	}
+	b.Whole()
+	all, same := &messages.Replies{Replies: make([]*messages.Reply, 0, len(b.Completes))}, true
+	ctx.Effects = make([]proto.Message, 0, 2*len(b.Completes)) // as many calls end, and begin
+	for _, c := range b.Completes {
+		ctx.Same = false
+		reply, refusal := Complete(ctx, c)
+		if refusal != nil {
+			reply = ctx.Unchanged(messages.Refused(refusal).Reply)
+		}
+		same = same && ctx.Same
+		all.Replies = append(all.Replies, reply)
+	}
+	ctx.Same = same
+	return &messages.Reply{Result: &messages.Reply_Replies{Replies: all}}, nil
+}
+
+// stale answers an attempt that is not leased, with the state of its call.
+func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
+	rec := &call.Record{Call: new(messages.Call)}
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		rec = call.At(ctx.Tx, place)
+	}
+	return ctx.Unchanged(apply.Completed(true, rec))
+}
+
+// outcome says what becomes of a call whose attempt has ended while its worker
+// lived.
+func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if c.Outcome == messages.Outcome_RELEASED {
+		if c.Started != 0 {
+			requeue(ctx, k, rec, call.Released, c.GetFailure().GetMessage())
+		} else {
+			release(ctx, k, rec, c.GetFailure().GetMessage())
+		}
+		return
+	}
+	keepLog(ctx, rec, c.Log)
+	if took, known := ran(c); known {
+		rec.Started = max(rec.Started, ctx.Now-took.Microseconds()) // it may have waited at its slot
+	}
+	switch c.Outcome {
+	case messages.Outcome_OK:
+		endFinished(ctx, k, rec, c)
+	case messages.Outcome_BAD_RESULT:
+		endFailed(ctx, k, rec, failure(ctx, c, "bad_result"))
+	case messages.Outcome_TIMEOUT:
+		retryOrFail(ctx, k, rec, c, failure(ctx, c, "timeout"))
+	default:
+		retryOrFail(ctx, k, rec, c, failure(ctx, c, "exception"))
+	}
+}
+
+// keepAborted keeps what a call printed until it was cancelled. It has ended
+// before, and is not dropped while its slot holds it.
+func keepAborted(ctx *apply.Context, lease slot.Lease, log []byte) {
+	if lease.Aborting && len(log) > 0 {
+		rec := load(ctx, lease.Seq)
+		keepLog(ctx, rec, log)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	}
+}
+
+func keepLog(ctx *apply.Context, rec *call.Record, log []byte) {
+	call.PutLog(ctx.Tx, rec, log[:min(len(log), messages.MaxLog)])
+}
+
+// failure is the reason that came with an outcome, of the given type unless it
+// has one.
+func failure(ctx *apply.Context, c *messages.Complete, kind string) *messages.Failure {
+	f := call.Bound(c.Failure)
+	if args := c.Failure.GetArgs(); ctx.Partition.Level >= messages.LevelStepOrigins && len(args) <= messages.MaxErrorArgs {
+		f.Args = args
+	}
+	if f.Type == "" {
+		f.Type = kind
+	}
+	return f
+}
+
+// endFinished finishes a call, unless what came is no result.
+func endFinished(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if len(c.Workflow) > 0 {
+		answer(ctx, k, rec, c)
+		return
+	}
+	if reason := plugs.Unfit("the result", c.Result); reason != "" {
+		endFailed(ctx, k, rec, &messages.Failure{Type: "bad_result", Message: reason})
+		return
+	}
+	routed := plugs.Routes(c.Routed)
+	reason := routed.Unfit()
+	if reason == "" && len(c.Output) > 0 {
+		reason = plugs.Unfit("what it put into output", c.Output)
+	}
+	if reason != "" {
+		endFailed(ctx, k, rec, &messages.Failure{Type: "bad_result", Message: reason})
+		return
+	}
+	if unknown := routed.Unknown(k.Config.Plugs); len(unknown) > 0 {
+		keepLog(ctx, rec, plugs.NoteUnknown(c.Log, k.Config.Name, unknown))
+	}
+	rec.Note(ctx.Now, call.Postrun, howLong(c))
+	Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: c.Result, Output: c.Output, Routed: routed})
+}
+
+func howLong(c *messages.Complete) string {
+	if took, known := ran(c); known {
+		return "ran " + took.String()
+	}
+	return ""
+}
+
+// ran is how long an attempt ran, if its worker has told: by its clock, which may
+// differ from that of the log.
+func ran(c *messages.Complete) (took time.Duration, known bool) {
+	if c.Started <= 0 || c.Ended < c.Started {
+		return 0, false
+	}
+	return time.Duration(min(c.Ended-c.Started, apply.MaxDelay.Microseconds())) * time.Microsecond, true
+}
+
+// endFailed ends a call that is not tried again.
+func endFailed(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Failure) {
+	rec.Note(ctx.Now, call.Postrun, f.Type)
+	rec.Error = f
+	Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+}
+
+// retryOrFail counts a try, and tries the call again as its policy says.
+func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete, f *messages.Failure) {
+	rec.Tries++
+	retries, first := policy(ctx, k, rec)
+	if int64(rec.Tries) > retries || isFinal(ctx, k, rec, f) {
+		endFailed(ctx, k, rec, f)
+		return
+	}
+	delay := Backoff(first, rec.Tries, c.Jitter)
+	if after := c.GetFailure().GetRetryAfter(); after > 0 && ctx.Partition.Level >= messages.LevelRetryAfter {
+		delay = min(apply.Micros(after), messages.MaxRetryDelay.Microseconds())
+	}
+	note := fmt.Sprintf("in %s: %s: %s", time.Duration(delay*1000), f.Type, f.Message)
+	if delay == 0 {
+		requeue(ctx, k, rec, call.Retried, note)
+		return
+	}
+	rec.Note(ctx.Now, call.Retried, note)
+	ctx.Leave(k, rec.State, rec.Size)
+	rec.State, rec.RetryAt, rec.Expires = messages.CallState_QUEUED, ctx.Now+delay, 0
+	rec.Session, rec.Slot, rec.Started = "", "", 0
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	ctx.SetTimer(retryTimer(rec))
+}
+
+func retryTimer(rec *call.Record) timer.Timer {
+	return timer.Timer{At: rec.RetryAt, Kind: timer.Retry, Target: timer.Seq(rec.Seq)}
+}
+
+// policy is how often a call is tried again, and the first delay in milliseconds: as the
+// step says that it is, or else its socket, or else its processor.
+func policy(ctx *apply.Context, k *socket.Socket, rec *call.Record) (retries, delay int64) {
+	p := ctx.Processor(k.Config.Processor)
+	retries, delay = int64(p.Config.GetRetries()), p.Config.GetRetrydelay()
+	if k.Config.Retries != nil {
+		retries = int64(*k.Config.Retries)
+	}
+	if k.Config.Retrydelay != nil {
+		delay = *k.Config.Retrydelay
+	}
+	if of := rec.GetStep().GetPolicy(); of != nil {
+		if of.Retries != nil {
+			retries = int64(*of.Retries)
+		}
+		if of.Retrydelay != nil {
+			delay = *of.Retrydelay
+		}
+	}
+	return retries, delay
+}
+
+// isFinal says whether an error is not tried again.
+func isFinal(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Failure) bool {
+	return slices.ContainsFunc(rec.GetStep().GetPolicy().GetNoRetry(), f.IsA) || slices.ContainsFunc(k.Config.NoRetry, f.IsA) ||
+		slices.ContainsFunc(ctx.Processor(k.Config.Processor).Config.GetNoRetry(), f.IsA)
+}
+
+// Backoff is the delay in microseconds before the try that follows tries of
+// them: it doubles each time, up to a bound, and jitter thousandths are added.
+func Backoff(first int64, tries, jitter uint32) int64 {
+	delay := min(apply.Micros(first), messages.MaxRetryDelay.Microseconds())
+	for i := uint32(1); i < tries && delay < messages.MaxRetryDelay.Microseconds(); i++ {
+		delay = min(2*delay, messages.MaxRetryDelay.Microseconds())
+		if delay == 0 {
+			break
+		}
+	}
+	return delay + delay*int64(min(jitter, 999))/1000
+}
+
+// crash follows the death of a slot's worker, which was running the call that is
+// named: that one is charged, unless it was being aborted. The others never
+// began, and go back as they were. They may stand before it too, when what told
+// the slot of them was lost. The slot takes no calls until it is granted again.
+func crash(ctx *apply.Context, l *slot.Slot, running int, c *messages.Complete) {
+	leases := l.Leases
+	l.Leases, l.Window = nil, 0
+	if !plant.On(plant.SlotLeaked) {
+		ctx.UpdateCredit(l)
+	}
+	for i, lease := range leases {
+		if i != running {
+			GiveBack(ctx, lease, false, "the worker died running another call")
+			continue
+		}
+		keepAborted(ctx, lease, c.Log)
+		EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) {
+			keepLog(ctx, rec, c.Log)
+			chargeCrash(ctx, k, rec, c.GetFailure().GetMessage())
+		})
+	}
+}

@@ -1,0 +1,87 @@
+package calls
+
+import (
+	"bytes"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/messages"
+)
+
+// answerKnownArrival answers a key that belongs to an arrival.
+func answerKnownArrival(ctx *apply.Context, a *messages.Arrival, content []byte) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(a.Id)
+	if !bytes.Equal(a.Content, content) {
+		return nil, otherContent(id)
+	}
+	return ctx.Unchanged(apply.Enqueued(id, ctx.StateOfArrival(a), true)), nil
+}
+
+// AnswerRepeated answers a key that is known: of a call, of what a gate was given, or
+// of a call that was dropped.
+func AnswerRepeated(ctx *apply.Context, id messages.CallID, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
+	if ctx.IsNew(id) {
+		return nil, nil, false
+	}
+	if place, ok := call.Known(ctx.Tx, id); ok {
+		if reply, refusal = answerKnownCall(ctx, id, place, content); refusal == nil {
+			_, here := call.Find(ctx.Tx, id)
+			reply.GetEnqueued().Dropped = !here
+		}
+		return reply, refusal, true
+	}
+	if a, ok := ctx.FindArrival(id); ok {
+		reply, refusal = answerKnownArrival(ctx, a, content)
+		return reply, refusal, true
+	}
+	if d, ok := retention.Remembered(ctx, id, 1); ok {
+		reply, refusal = answerDropped(ctx, id, d, content)
+		return reply, refusal, true
+	}
+	return nil, nil, false
+}
+
+// answerKnownCall answers the key of a call that is known, or of a batch.
+func answerKnownCall(ctx *apply.Context, id messages.CallID, place call.Place, content []byte) (*messages.Reply, *messages.Error) {
+	rec := call.At(ctx.Tx, place)
+	if rec.ID() != id || !bytes.Equal(rec.Content, content) {
+		return nil, otherContent(id)
+	}
+	return ctx.Unchanged(apply.Enqueued(id, rec.State, true)), nil
+}
+
+func otherContent(id messages.CallID) *messages.Error {
+	return messages.Errorf(messages.Conflict, OpRun, id.String(), "this key was used before, with other content").
+		WithHint("send it with another key")
+}
+
+// Known says whether an id is that of a call or an arrival, or was.
+func Known(ctx *apply.Context, id messages.CallID) bool {
+	if ctx.IsNew(id) {
+		return false
+	}
+	if _, ok := call.Known(ctx.Tx, id); ok {
+		return true
+	}
+	if _, ok := ctx.FindArrival(id); ok {
+		return true
+	}
+	_, ok := retention.Remembered(ctx, id, 1)
+	return ok
+}
+
+// answerDropped answers a key of which the call was dropped.
+func answerDropped(ctx *apply.Context, id messages.CallID, d call.Dropped, content []byte) (*messages.Reply, *messages.Error) {
+	if !bytes.Equal(d.Content, content) {
+		return nil, otherContent(id)
+	}
+	return ctx.Unchanged(EnqueuedAndDropped(id, d.State)), nil
+}
+
+// EnqueuedAndDropped answers for a call of which nothing is left but that it was.
+func EnqueuedAndDropped(id messages.CallID, state messages.CallState) *messages.Reply {
+	reply := apply.Enqueued(id, state, true)
+	reply.GetEnqueued().Dropped = true
+	return reply
+}

@@ -1,0 +1,80 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Dispatch hands a processor's free credits to the calls that wait for them.
+// After it, as after every command: no credit is free while a call could take
+// it, unless a timer is set to go on.
+func Dispatch(ctx *apply.Context, p *processor.Processor) {
+	ctx.LastBlock = nil
+	for p.Leases() && p.Credits.Free() {
+		number, ok := p.Turns.Next()
+		if !ok {
+			return
+		}
+		ctx.FlushCoalesced()
+		if ctx.Leased >= apply.MaxLeases {
+			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
+			return
+		}
+		leaseNext(ctx, p, ctx.SocketByNumber(number))
+	}
+}
+
+// leaseNext leases the call that is next at a socket: of an ordered socket the
+// one that holds it, otherwise the first of the mailbox.
+func leaseNext(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
+	var rec *call.Record
+	var args *messages.Arguments
+	if k.Config.Ordered && k.Holder.Seq != 0 {
+		rec = load(ctx, k.Holder.Seq)
+		args = call.Arguments(ctx.Tx, rec)
+		stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
+		k.Box.Flush(ctx.Tx)
+		k.Box.Take(ctx.Tx, mailbox.Entry{Priority: rec.Priority, Range: seqrange.One(rec.Seq)}, rec.Seq)
+	} else {
+		e, ok := k.Box.First(ctx.Tx)
+		if !ok {
+			apply.Fail("socket %s is in the ring, and its mailbox is empty", k.ID)
+		}
+		rec, args = takeFirst(ctx, k, e)
+		k.Box.Pop(ctx.Tx, e)
+	}
+	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
+	p.Turns.Charge(rec.Size)
+	lease(ctx, p, k, rec, args)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// takeFirst is the record of the first call of an entry, with its arguments. From now on
+// one of a block has a record, which the caller writes. He takes it out of the mailbox.
+func takeFirst(ctx *apply.Context, k *socket.Socket, e mailbox.Entry) (*call.Record, *messages.Arguments) {
+	if e.Block == 0 {
+		rec := load(ctx, e.First)
+		stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
+		return rec, call.Arguments(ctx.Tx, rec)
+	}
+	if ctx.LastBlock == nil || ctx.LastBlock.Range().Last != e.Block {
+		ctx.LastBlock = ctx.Recent.Calls.Block(ctx.Tx, e.Block)
+	}
+	return ctx.LastBlock.Call(ctx.Tx, e.First)
+}
+
+// load reads a record that must be there.
+func load(ctx *apply.Context, seq uint64) *call.Record {
+	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, seq)
+	if !ok {
+		apply.Fail("call %d has no record", seq)
+	}
+	return rec
+}

@@ -1,0 +1,71 @@
+package calls
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+)
+
+// Drain cancels up to budget of the calls that a socket holds, from a place on,
+// and sets a timer to go on behind them. It gives how many it cancelled.
+func Drain(ctx *apply.Context, k *socket.Socket, from uint64, budget int) int {
+	places := openCalls(ctx, k, from, budget)
+	for _, p := range places {
+		endCancelled(ctx, k, withdraw(ctx, k, p), "its socket was deleted")
+	}
+	if len(places) == budget {
+		ctx.SetTimer(timer.DrainFrom(ctx.Now, k.Number, places[len(places)-1].Seq+1))
+	}
+	return max(1, len(places))
+}
+
+// openCalls gives up to limit calls of a socket that have not ended, in order.
+func openCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) []call.Place {
+	places := waitingCalls(ctx, k, from, limit)
+	if k.Counts.Running == 0 {
+		return places
+	}
+	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // what earlier commands of the entry have leased is found too
+	for _, seq := range Running(ctx.Tx, k.ID) {
+		if seq >= from {
+			places = append(places, call.Place{Seq: seq})
+		}
+	}
+	slices.SortFunc(places, func(a, b call.Place) int { return cmp.Compare(a.Seq, b.Seq) })
+	return places[:min(limit, len(places))]
+}
+
+// waitingCalls gives up to limit of those that wait.
+func waitingCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) (places []call.Place) {
+	k.Box.Flush(ctx.Tx)
+	for calls := range seqrange.Ascend(ctx.Tx, stateindex.Socket(k.Number, stateindex.Open), from) {
+		for seq := max(from, calls.First); seq <= calls.Last; seq++ {
+			if len(places) == limit {
+				return places
+			}
+			places = append(places, call.Place{Seq: seq, Block: calls.Block})
+		}
+	}
+	return places
+}
+
+// Running gives the calls that run, in order: of a socket by its id, or of all without one.
+func Running(view kv.View, id string) (seqs []uint64) {
+	for _, s := range slot.All(view, "") {
+		for _, lease := range s.Leases {
+			if rec, ok := call.Get(view, lease.Seq); ok && !lease.Aborting && (id == "" || rec.Socket == id) {
+				seqs = append(seqs, lease.Seq)
+			}
+		}
+	}
+	slices.Sort(seqs)
+	return seqs
+}

@@ -1,0 +1,182 @@
+// Package calls is the life of a call: it is accepted and waits in a mailbox, is leased to a
+// slot, attempted, perhaps tried again, and reaches its one terminal state (Terminate).
+package calls
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// OpRun is what refusals of new calls say was attempted.
+const OpRun = "run"
+
+// Enqueue accepts a call. It takes a free credit at once, or waits in its
+// socket's mailbox.
+func Enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.Error) {
+	k, id, reply, refusal := Admit(ctx, e)
+	if k == nil {
+		return reply, refusal
+	}
+	size := call.Size(e.Arguments)
+	if refusal := neverFits(k, 1, size); refusal != nil {
+		return nil, refusal
+	}
+	p := ctx.Processor(k.Config.Processor)
+	direct := takesAtOnce(k, p)
+	if !direct {
+		if refusal := mailboxFull(k, 1, size); refusal != nil {
+			return nil, refusal
+		}
+	}
+	inRow := ctx.Coalesce(k, id, e, size, direct)
+	switch {
+	case inRow && direct:
+		lease(ctx, p, k, ctx.Coalesced.BeginLatest(), e.Arguments)
+	case inRow:
+		ctx.CountWaiting(k, size)
+	case direct:
+		rec := Accept(ctx, k, id, e, size)
+		lease(ctx, p, k, rec, e.Arguments)
+		rec.Expires = expiry(ctx, k) // should it come back before it begins
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	default:
+		Wait(ctx, k, Accept(ctx, k, id, e, size))
+	}
+	if direct {
+		return apply.Enqueued(id, messages.CallState_RUNNING, false), nil
+	}
+	return apply.Enqueued(id, messages.CallState_QUEUED, false), nil
+}
+
+// Admit gives the socket and the id of something new that a client sends. Without a
+// socket, the command is answered already: what it sends is known, or refused.
+func Admit(ctx *apply.Context, e *messages.Enqueue) (*socket.Socket, messages.CallID, *messages.Reply, *messages.Error) {
+	id, refusal := ReadID(ctx, e.Id, 1)
+	if refusal != nil {
+		return nil, id, nil, refusal
+	}
+	if ctx.Coalesced.Has(id) {
+		ctx.FlushCoalesced()
+	}
+	if reply, refusal, known := AnswerRepeated(ctx, id, e.Content); known {
+		return nil, id, reply, refusal
+	}
+	k, refusal := openSocket(ctx, id, e.Socket, e.Arguments)
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, OpRun, k.String, e.Arguments.References())
+	}
+	if refusal != nil {
+		return nil, id, nil, refusal
+	}
+	return k, id, nil, nil
+}
+
+// ReadID reads the id of a call, or the first of count, sent to this partition.
+func ReadID(ctx *apply.Context, b []byte, count int) (messages.CallID, *messages.Error) {
+	id := messages.CallIDFrom(b)
+	switch {
+	case id.IsZero():
+		return id, messages.Errorf(messages.Invalid, OpRun, fmt.Sprintf("%x", b), "not the id of a call")
+	case id.Partition() != ctx.Group:
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "the id belongs to partition %d, and this is %d", id.Partition(), ctx.Group)
+	case id.Index()+count > 1<<16:
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "%d ids do not fit after it", count)
+	}
+	return id, nil
+}
+
+// openSocket gives the socket that a new call is for, or says why it is refused.
+func openSocket(ctx *apply.Context, id messages.CallID, socketID string, calls ...*messages.Arguments) (*socket.Socket, *messages.Error) {
+	k, ok := ctx.Socket(socketID)
+	switch {
+	case !ok || k.Stage == socket.Removed:
+		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+socketID, "there is no such socket in partition %d", ctx.Group)
+	case k.Stage == socket.Queue:
+		return nil, messages.Errorf(messages.Invalid, OpRun, "queue "+k.Config.Name, "it is a queue, and no socket").WithHint("publish to it")
+	case k.Stage != socket.Open:
+		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+k.Config.Name, "it is being deleted")
+	}
+	return k, CheckArguments(ctx, id, OpRun, k.String, calls...)
+}
+
+// CheckArguments refuses a key that may have been forgotten, and arguments that are too
+// large. Its subject is asked for when there is something to be said of it.
+func CheckArguments(ctx *apply.Context, id messages.CallID, op string, subject func() string, calls ...*messages.Arguments) *messages.Error {
+	if at, ok := id.Time(); ok && ctx.MayBeForgotten(at) {
+		return messages.Errorf(messages.Invalid, op, id.String(),
+			"its key was made at %s, and calls that old may be forgotten", at.Format(time.RFC3339)).
+			WithHint("send it with a new key")
+	}
+	for _, args := range calls {
+		if refusal := CheckSize(op, subject, args); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
+// CheckSize refuses arguments that no call may have.
+func CheckSize(op string, subject func() string, args *messages.Arguments) *messages.Error {
+	if size := call.Size(args); size > messages.MaxValue {
+		return messages.Errorf(messages.Invalid, op, subject(), "the arguments have %d bytes, and %d are the most", size, messages.MaxValue)
+	}
+	if size := args.Inline(); size > messages.MaxInline {
+		return messages.Errorf(messages.Invalid, op, subject(),
+			"the arguments have %d bytes within the command, and %d are the most: large ones go by reference", size, messages.MaxInline)
+	}
+	return nil
+}
+
+// Accept makes a call's record and keeps what does not change any more.
+func Accept(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *messages.Enqueue, size uint64) *call.Record {
+	ctx.AssignPlaces(id, &ctx.Partition.Seq, 1)
+	rec := &call.Record{Call: &messages.Call{
+		Id: id.Bytes(), Socket: k.ID, Name: k.Config.Name, State: messages.CallState_RECEIVED,
+		Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Content: e.Content, Size: size,
+		Parent: e.Parent, Taskparent: e.Taskparent, Flowparent: e.Flowparent, Trace: e.Trace,
+	}}
+	run := messages.CallIDFrom(e.Tracking)
+	if run.IsZero() {
+		run = id
+	}
+	rec.Tracking = run.Bytes()
+	rec.Note(ctx.Now, call.Received, "")
+	call.Remember(ctx.Tx, id, rec.Seq)
+	call.PutArguments(ctx.Tx, rec.Seq, e.Arguments)
+	refs := e.Arguments.References()
+	rec.Large = len(refs) > 0
+	values.AddNames(ctx, refs)
+	if run != id { // the call that began the run is found by its id
+		seqrange.Put(ctx.Tx, stateindex.Run(run), seqrange.One(rec.Seq))
+	}
+	return rec
+}
+
+// Wait puts a new call into its mailbox, and sets the timer of its expiry.
+func Wait(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	rec.Expires = expiry(ctx, k)
+	queue(ctx, k, rec)
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	if rec.Expires != 0 {
+		ctx.SetTimer(expireTimer(rec))
+	}
+	ctx.Settle(k)
+}
+
+// expiry is when a call that begins to wait now expires; 0: never.
+func expiry(ctx *apply.Context, k *socket.Socket) int64 {
+	if k.Config.MessageTtl <= 0 {
+		return 0
+	}
+	return ctx.Now + apply.Micros(k.Config.MessageTtl)
+}

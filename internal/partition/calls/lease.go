@@ -1,0 +1,134 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// lease gives a call, which is not in the mailbox any more, to the processor's
+// least loaded slot: its next attempt begins. The caller writes its record.
+func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
+	l := leastLoaded(ctx, p)
+	unexpire(ctx, rec)
+	rec.State = messages.CallState_RUNNING
+	if rec.Attempt == 0 || !plant.On(plant.ReusedAttempt) {
+		rec.Attempt++
+	}
+	rec.Session, rec.Slot, rec.Node, rec.Commit, rec.Started = l.Session, l.Name.Slot, l.Node, l.Commit, ctx.Now
+	former := codeOf(ctx.Tx, p, rec)
+	if former != nil {
+		rec.Commit = former.Commit
+	}
+	p.Pinned = max(p.Pinned, rec.GetStep().GetPinned())
+	rec.Note(ctx.Now, call.Prerun, "")
+	ctx.Enter(k, rec.State, rec.Size)
+
+	ctx.Partition.Order++
+	lease := slot.Lease{Call: rec.ID(), Seq: rec.Seq, Attempt: rec.Attempt, Order: ctx.Partition.Order}
+	l.Leases = append(l.Leases, lease)
+	ctx.UpdateCredit(l)
+	k.Leased++
+	if k.Config.Ordered && k.Holder.Seq == 0 && !plant.On(plant.OrderedTwo) {
+		k.Holder = socket.Holder{Seq: rec.Seq}
+	}
+	k.Holder.Ready = false
+	useRateLimits(ctx, p, k)
+	ctx.Settle(k)
+	ctx.Leased++
+	ctx.Effects = append(ctx.Effects, startEffect(ctx.Group, k, p, l, lease, rec, former, args))
+}
+
+func leastLoaded(ctx *apply.Context, p *processor.Processor) *slot.Slot {
+	index, ok := p.Credits.Take()
+	if l, there := ctx.Slots.Among(func(l *slot.Slot) bool { return l.Processor == p.ID && l.Index == index }); there {
+		return l
+	}
+	name, known := slot.Named(ctx.Tx, p.ID, index)
+	if ok && known {
+		if l, there := ctx.Slot(name); there {
+			return l
+		}
+	}
+	apply.Fail("processor %s gives a credit that no slot stands for", p.ID)
+	return nil
+}
+
+// codeOf gives the code that a call runs, if it is not today's: a workflow goes on with what served when
+// it was sent.
+func codeOf(view kv.View, p *processor.Processor, rec *call.Record) *messages.Code {
+	if plant.On(plant.TodaysCode) {
+		return nil
+	}
+	code, _ := processor.CodeAt(view, p.ID, rec.GetStep().GetPinned())
+	return code
+}
+
+// StartAgain is what the slot was asked to do that holds a call.
+func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.Slot, lease slot.Lease, rec *call.Record) *messages.Start {
+	former := codeOf(view, p, rec)
+	if former.GetCommit() != rec.Commit {
+		former = nil // its processor's code has been replaced since
+	}
+	return startEffect(rec.ID().Partition(), k, p, l, lease, rec, former, call.Arguments(view, rec))
+}
+
+// startEffect is what the slot is asked to do.
+func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processor, l *slot.Slot, lease slot.Lease, rec *call.Record, former *messages.Code, args *messages.Arguments) *messages.Start {
+	limit := p.Config.GetTimelimit()
+	if k.Config.Timelimit != nil {
+		limit = *k.Config.Timelimit
+	}
+	if of := rec.GetStep().GetPolicy(); of != nil && of.Timelimit != nil {
+		limit = *of.Timelimit
+	}
+	return &messages.Start{
+		Session: l.Session, Slot: l.Name.Slot, Call: rec.Id, Attempt: lease.Attempt,
+		Socket: k.ID, SocketName: k.Config.Name, Processor: p.ID, Function: k.Config.Function, Commit: rec.Commit,
+		Arguments: args, Timelimit: limit, Tracking: rec.Tracking, Trace: messages.Follows(rec.Trace), BuiltinEcho: p.Config.GetBuiltinEcho(),
+		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former,
+	}
+}
+
+// again says what came of the attempt before the one that was leased last.
+func again(rec *call.Record) messages.Again {
+	switch {
+	case rec.Attempt == 1:
+		return messages.Again_AGAIN_NOT
+	case rec.Events[len(rec.Events)-2].Name == call.Released:
+		return messages.Again_AGAIN_RELEASED
+	}
+	return messages.Again_AGAIN_REPEATED
+}
+
+// unlease says that a slot has let go of a call.
+func unlease(ctx *apply.Context, k *socket.Socket) {
+	if k.Leased == 0 {
+		apply.Fail("socket %s loses a lease, and has none", k.ID)
+	}
+	k.Leased--
+}
+
+// unexpire takes away the timer of a call that waits to begin. Those that are still in
+// their block share one, which stays.
+func unexpire(ctx *apply.Context, rec *call.Record) {
+	if ExpiresAlone(rec) {
+		timer.Drop(ctx.Tx, expireTimer(rec))
+	}
+}
+
+// ExpiresAlone says whether a call that waits has a timer of its own for its expiry: one of
+// a block does when it was taken out of it, and came back.
+func ExpiresAlone(rec *call.Record) bool {
+	return rec.Expires != 0 && (rec.Block == 0 || rec.Attempt > 0)
+}
+
+func expireTimer(rec *call.Record) timer.Timer {
+	return timer.Timer{At: rec.Expires, Kind: timer.Expire, Target: timer.Seq(rec.Seq)}
+}

@@ -1,0 +1,111 @@
+package calls
+
+import (
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
+)
+
+// queue puts a call that has a record into its mailbox, at the place that its
+// arrival gave it. The caller writes the record.
+func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	rec.State = messages.CallState_QUEUED
+	rec.Session, rec.Slot, rec.Started, rec.RetryAt = "", "", 0, 0
+	k.Box.Put(ctx.Tx, mailbox.Entry{Priority: rec.Priority, Range: seqrange.One(rec.Seq)})
+	if k.Holder.Seq == rec.Seq {
+		k.Holder.Priority, k.Holder.Ready = rec.Priority, true
+	}
+}
+
+// requeue puts a call back into its mailbox that has begun.
+func requeue(ctx *apply.Context, k *socket.Socket, rec *call.Record, event, note string) {
+	rec.Expires = 0
+	putBack(ctx, k, rec, event, note)
+}
+
+// release puts a call back into its mailbox that was leased and has not begun, unless its
+// time to do so is over.
+func release(ctx *apply.Context, k *socket.Socket, rec *call.Record, note string) {
+	if rec.Expires != 0 && rec.Expires <= ctx.Now {
+		rec.Started = 0
+		endExpired(ctx, k, rec, note)
+		return
+	}
+	putBack(ctx, k, rec, call.Released, note)
+	if rec.Expires != 0 {
+		ctx.SetTimer(expireTimer(rec))
+	}
+}
+
+func putBack(ctx *apply.Context, k *socket.Socket, rec *call.Record, event, note string) {
+	rec.Note(ctx.Now, event, note)
+	ctx.Leave(k, messages.CallState_RUNNING, rec.Size)
+	queue(ctx, k, rec)
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, messages.CallState_QUEUED, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// GiveBack ends a lease that is not to blame for anything: its call is queued
+// again. A call that was cancelled stays so.
+func GiveBack(ctx *apply.Context, l slot.Lease, began bool, note string) {
+	EndLease(ctx, l, func(k *socket.Socket, rec *call.Record) {
+		if began {
+			requeue(ctx, k, rec, call.Released, note)
+		} else {
+			release(ctx, k, rec, note)
+		}
+	})
+}
+
+// EndLease ends a lease, and says what becomes of its call if that was not cancelled.
+func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec *call.Record)) *call.Record {
+	rec := load(ctx, l.Seq)
+	k := ctx.MustSocket(rec.Socket)
+	unlease(ctx, k)
+	if !l.Aborting {
+		then(k, rec)
+	} else {
+		retention.SweepAt(ctx, k, ctx.Now) // it may have been due to be dropped, and have waited for this
+	}
+	ctx.Settle(k)
+	return rec
+}
+
+// chargeCrash counts the death of the worker that ran a call.
+func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	rec.Crashes++
+	note := fmt.Sprintf("its worker died, %d of %d: %s", rec.Crashes, messages.MaxCrashes, reason)
+	if rec.Crashes < messages.MaxCrashes {
+		requeue(ctx, k, rec, call.Retried, note)
+		return
+	}
+	quarantine(ctx, k, rec, note)
+}
+
+// ChargeLost counts the end of the session that ran a call.
+func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	rec.Lost++
+	note := fmt.Sprintf("its session ended, %d of %d: %s", rec.Lost, messages.MaxLost, reason)
+	if rec.Lost < messages.MaxLost {
+		requeue(ctx, k, rec, call.Lost, note)
+		return
+	}
+	quarantine(ctx, k, rec, note)
+}
+
+// quarantine ends a call that has cost too many workers or sessions.
+func quarantine(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	rec.Note(ctx.Now, call.Postrun, "quarantined")
+	rec.Error = call.Bound(&messages.Failure{Type: "quarantined", Message: reason})
+	Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+}

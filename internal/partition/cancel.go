@@ -1,0 +1,42 @@
+package partition
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
+	"github.com/elasticcode/flow/internal/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// cancel ends a call that has not ended. The order of the log decides: a call
+// that ended before stays as it is, and the answer says how.
+func cancel(ctx *apply.Context, c *messages.Cancel) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(c.Call)
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		return calls.Cancel(ctx, workflows.Current(ctx.Tx, place), c.Reason), nil
+	}
+	if a, ok := gate.Find(ctx.Tx, id); ok {
+		return gates.Cancel(ctx, a, c.Reason), nil
+	}
+	return nil, retention.Missing(ctx.Tx, "cancel", id)
+}
+
+func steer(ctx *apply.Context, c *messages.Steer) (*messages.Reply, *messages.Error) {
+	return onWorkflow(ctx, "steer workflow", c.Workflow, func(place call.Place) (*messages.Reply, *messages.Error) { return workflows.Steer(ctx, place, c) })
+}
+
+func answer(ctx *apply.Context, c *messages.Answer) (*messages.Reply, *messages.Error) {
+	return onWorkflow(ctx, "answer", c.Workflow, func(place call.Place) (*messages.Reply, *messages.Error) { return workflows.Answer(ctx, place, c) })
+}
+
+// onWorkflow does something with the call that a workflow is.
+func onWorkflow(ctx *apply.Context, op string, b []byte, do func(call.Place) (*messages.Reply, *messages.Error)) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(b)
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		return do(place)
+	}
+	return nil, retention.Missing(ctx.Tx, op, id)
+}

@@ -1,0 +1,66 @@
+package partition
+
+import (
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// workflows: each is open as long as its call is; what it waits for is there, so that none
+// hangs; and nothing is kept of one whose call is gone.
+func (c *check) workflows() {
+	due := map[uint64]bool{}
+	for _, t := range timer.All(c.view) {
+		if t.Kind == timer.Workflow {
+			due[t.Number()] = true
+		}
+	}
+	known := workflow.Places(c.view)
+	for _, place := range known {
+		rec := c.calls[place]
+		if rec == nil || rec.Socket != messages.WorkflowSocket {
+			c.wrong("a workflow is kept at %d, and its call is gone", place)
+			continue
+		}
+		over := stateindex.Of(rec.State) != stateindex.Open
+		c.that(workflow.Load(c.view, place).Over == over, "workflow %s is %s, and its tree is not", rec.ID(), rec.State)
+		c.that(!workflow.Waits(c.view, place) || due[place], "workflow %s has more to do, and no timer is set", rec.ID())
+		for _, a := range workflow.Alarms(c.view, place) {
+			set := timer.IsSet(c.view, timer.AlarmOf(a.At, place, a.Part))
+			c.that(set || due[place] || workflow.Paused(c.view, place), "the time of part %d of workflow %s is over at %d, and no timer is set", a.Part, rec.ID(), a.At)
+		}
+		steps, errs := workflow.Check(c.view, place)
+		c.errs = append(c.errs, errs...)
+		for _, s := range steps {
+			c.step(rec.ID(), place, s, over)
+		}
+	}
+	for _, rec := range c.list {
+		if rec.Answered() {
+			place, ok := call.Find(c.view, messages.CallIDFrom(rec.Workflow))
+			c.that(ok && stateindex.Of(call.At(c.view, place).State) == stateindex.Open, "call %s waits for a workflow that has ended, or is not there", rec.ID())
+		}
+		c.that(rec.Socket != messages.WorkflowSocket || workflow.Known(c.view, rec.Seq), "workflow %s has a call, and no tree", rec.ID())
+	}
+}
+
+// step: what is under way of an open workflow is a call that has not ended, if it is here.
+func (c *check) step(id messages.CallID, place uint64, s workflow.Step, over bool) {
+	to := c.group()
+	if p := workflow.PartOf(c.view, place, s.Part); p.Kind == messages.PartKind_PART_STEP {
+		to = messages.GroupID(p.Partition)
+	}
+	if over || to != c.group() {
+		return
+	}
+	call := messages.StepID(id, s.Part, s.Member, to)
+	for _, rec := range c.list {
+		if rec.ID() == call {
+			c.that(stateindex.Of(rec.State) == stateindex.Open, "workflow %s waits for step %s, which is %s", id, call, rec.State)
+			return
+		}
+	}
+	c.wrong("workflow %s waits for step %s, which is not there", id, call)
+}

@@ -1,0 +1,125 @@
+package partition
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxSearched bounds how many calls are looked through for one page: their values are read, too.
+const maxSearched = 5000
+
+// FindCalls gives those calls of a list that have a text or an error, the latest first. A page may
+// be empty, and still have a next one: it says how many calls were looked at, and how far back.
+func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *messages.CallPage {
+	l := newListing(view, q.List)
+	l.search = &search{kind: q.Type, texts: spellings(q.Text)}
+	page := &messages.CallPage{Total: int64(l.total())}
+	from, ok := l.from(cursor)
+	if !ok {
+		return page
+	}
+	if q.Until > 0 {
+		from = upTo(view, q.Until, from)
+	}
+	rows := min(max(int(q.List.Rows), 1), messages.MaxPageRows)
+	w := newWaits(view, now)
+	page.Next = l.walk(from, 0, func(rec *call.Record) (more bool) {
+		w.explain(rec)
+		call.Fill(view, rec)
+		page.Calls = append(page.Calls, rec.Call)
+		return len(page.Calls) < rows
+	})
+	page.Looked, page.Reached = l.search.looked, l.search.reached
+	return page
+}
+
+// search is what a list is looked through for.
+type search struct {
+	kind  string   // of the error; empty: any
+	texts [][]byte // one of which a call has, in lower case; none: any call will do
+
+	looked  int64
+	reached int64 // when the last call that was looked at was received
+}
+
+// spellings gives a text as it may stand in JSON, too: with its quotes escaped, and with what is
+// not ASCII as numbers, which is how Python writes it.
+func spellings(text string) (all [][]byte) {
+	if text == "" {
+		return nil
+	}
+	add := func(b []byte) {
+		if b = bytes.ToLower(b); !slices.ContainsFunc(all, func(have []byte) bool { return bytes.Equal(have, b) }) {
+			all = append(all, b)
+		}
+	}
+	add([]byte(text))
+	var escaped bytes.Buffer
+	to := json.NewEncoder(&escaped)
+	to.SetEscapeHTML(false)
+	if to.Encode(text) != nil {
+		return all
+	}
+	inner := bytes.TrimSuffix(bytes.TrimPrefix(bytes.TrimSpace(escaped.Bytes()), []byte{'"'}), []byte{'"'})
+	add(inner)
+	add(ascii(inner))
+	return all
+}
+
+// ascii writes what is not ASCII as JSON's numbers.
+func ascii(text []byte) (plain []byte) {
+	for _, r := range string(text) {
+		switch {
+		case r < utf8.RuneSelf:
+			plain = append(plain, byte(r))
+		case r > 0xffff:
+			high, low := utf16.EncodeRune(r)
+			plain = fmt.Appendf(plain, "\\u%04x\\u%04x", high, low)
+		default:
+			plain = fmt.Appendf(plain, "\\u%04x", r)
+		}
+	}
+	return plain
+}
+
+// finds says whether a call is looked for.
+func (s *search) finds(view kv.View, rec *call.Record) bool {
+	if s == nil {
+		return true
+	}
+	s.reached = rec.Received
+	if s.kind != "" && !rec.Error.IsA(s.kind) {
+		return false
+	}
+	if len(s.texts) == 0 {
+		return true
+	}
+	for _, text := range []string{rec.Name, messages.CallIDFrom(rec.Id).String(), messages.CallIDFrom(rec.Tracking).String(), rec.RoutingKey,
+		rec.GetError().GetType(), rec.GetError().GetMessage()} {
+		if s.in([]byte(text)) {
+			return true
+		}
+	}
+	if s.in(call.Result(view, rec)) {
+		return true
+	}
+	given := call.Arguments(view, rec)
+	return slices.ContainsFunc(given.GetPositional(), s.in) ||
+		slices.ContainsFunc(given.GetNamed(), func(v *messages.NamedValue) bool { return s.in([]byte(v.Name)) || s.in(v.Value) })
+}
+
+func (s *search) in(value []byte) bool {
+	if len(value) == 0 {
+		return false
+	}
+	small := bytes.ToLower(value)
+	return slices.ContainsFunc(s.texts, func(text []byte) bool { return bytes.Contains(small, text) })
+}

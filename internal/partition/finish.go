@@ -1,0 +1,37 @@
+package partition
+
+import (
+	"slices"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/workflows"
+)
+
+// finish ends a command that was not refused: it leases what can be leased, and
+// removes what is empty and was to go.
+func finish(ctx *apply.Context) {
+	if ctx.Same {
+		return
+	}
+	workflows.Advance(ctx)
+	retention.SweepAfterEnds(ctx)
+	for more := true; more; more = removeEmpty(ctx) {
+		for len(ctx.Ready) > 0 {
+			p := ctx.Ready[0]
+			ctx.Ready = slices.Delete(ctx.Ready, 0, 1)
+			calls.Dispatch(ctx, p)
+		}
+	}
+	for _, i := range ctx.Processors.Touched {
+		if p := i.Value; p.Config == nil && p.Sockets == 0 {
+			p.Delete(ctx.Tx)
+			ctx.Processors.Drop(p.ID)
+		}
+	}
+	ctx.Sockets.Keep()
+	ctx.Processors.Keep()
+	ctx.Slots.Keep()
+	ctx.Changed = true
+}

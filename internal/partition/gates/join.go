@@ -1,0 +1,140 @@
+package gates
+
+import (
+	"slices"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// join forms a call at a gate if each input has an arrival that fits the others;
+// last is the one that came last, or nil.
+func join(ctx *apply.Context, k *socket.Socket, last *messages.Arrival) bool {
+	inputs := gate.Inputs(k.Config)
+	seqs, missing := k.Gate.Match(ctx.Tx, k.Number, inputs, last)
+	if len(missing) > 0 || len(inputs) == 0 {
+		return false
+	}
+	makeCall(ctx, k, inputs, seqs)
+	return true
+}
+
+// makeCall makes the call that one arrival for each input gives.
+func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, seqs []uint64) {
+	arrivals := make([]*messages.Arrival, len(seqs))
+	hops := uint32(0)
+	for i, seq := range seqs {
+		arrivals[i] = gate.Get(ctx.Tx, seq)
+		hops = max(hops, arrivals[i].Hops)
+	}
+	latest := gate.Latest(inputs, arrivals)
+	id := messages.DeriveCallID(messages.CallIDFrom(latest.Id).String(), "gate", 0, ctx.Group)
+	args := gate.Arguments(inputs, arrivals)
+	values.MoveLarge(ctx, args)
+	rec := calls.Accept(ctx, k, id, asEnqueue(latest, id.Bytes(), args), call.Size(args))
+	rec.Hops, rec.Plug = hops, latest.PlugName
+	for _, a := range arrivals {
+		if len(a.Parent) > 0 {
+			rec.Parents = append(rec.Parents, a.Parent)
+		}
+		rec.Arrivals = append(rec.Arrivals, a.Id)
+		withdrawArrival(ctx, k, a)
+		values.DropNames(ctx, gate.References(a)) // the call has it now
+		a.State, a.Joined, a.Ended, a.Expires, a.Value = messages.ArrivalState_ARRIVAL_CONSUMED, id.Bytes(), ctx.Now, 0, nil
+		gate.Save(ctx.Tx, a)
+	}
+	calls.Wait(ctx, k, rec)
+}
+
+// Reconcile brings a gate in line after its socket was configured: what it does not
+// wait for any more becomes a dead letter, what is complete now becomes a call.
+// It does up to budget of them, sets a timer to go on, and gives how many it did.
+func Reconcile(ctx *apply.Context, k *socket.Socket, budget int) (done int) {
+	if len(k.Gate) == 0 {
+		return 1
+	}
+	done = evict(ctx, k, budget)
+	if inputs := Inputs(k); slices.ContainsFunc(inputs, JoinedByRun) {
+		done += joinRuns(ctx, k, inputs, budget-done)
+	} else {
+		for done < budget && join(ctx, k, nil) {
+			done++
+		}
+	}
+	if done >= budget {
+		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Tend, Target: timer.Seq(uint64(k.Number))})
+	}
+	ctx.Settle(k)
+	return max(1, done)
+}
+
+// Inputs gives what a gate waits for; that of a socket on its way out nothing.
+func Inputs(k *socket.Socket) []gate.Input {
+	if k.Stage != socket.Open {
+		return nil
+	}
+	return gate.Inputs(k.Config)
+}
+
+// evict makes dead letters of arrivals that a gate does not wait for any more.
+func evict(ctx *apply.Context, k *socket.Socket, budget int) (done int) {
+	inputs := Inputs(k)
+	reason := whyEvicted(k, inputs)
+	for _, held := range slices.Clone(k.Gate) {
+		if slices.ContainsFunc(inputs, func(in gate.Input) bool { return in.Key == held.Key }) {
+			continue
+		}
+		for _, seq := range waiting(ctx, k, held.Key, budget-done) {
+			a := gate.Get(ctx.Tx, seq)
+			withdrawArrival(ctx, k, a)
+			bury(ctx, a, reason)
+			done++
+		}
+	}
+	return done
+}
+
+// whyEvicted says why a gate waits no more for what has arrived at it.
+func whyEvicted(k *socket.Socket, inputs []gate.Input) string {
+	switch {
+	case k.Stage != socket.Open:
+		return "its target, socket " + k.Config.Name + ", is being deleted"
+	case len(inputs) == 0:
+		return "socket " + k.Config.Name + " has no gate any more, where it would be joined with others"
+	}
+	return "the gate of socket " + k.Config.Name + " does not wait for it any more; it waits for " + gate.Shown(inputs)
+}
+
+// waiting gives the first arrivals that wait for an input.
+func waiting(ctx *apply.Context, k *socket.Socket, input string, limit int) (seqs []uint64) {
+	for seq := range k.Gate.Waiting(ctx.Tx, k.Number, input) {
+		if len(seqs) >= limit {
+			break
+		}
+		seqs = append(seqs, seq)
+	}
+	return seqs
+}
+
+// joinRuns forms the calls of all runs that are complete.
+func joinRuns(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, budget int) (done int) {
+	first := inputs[slices.IndexFunc(inputs, JoinedByRun)]
+	for _, seq := range waiting(ctx, k, first.Key, messages.MaxGate) {
+		if done >= budget {
+			break
+		}
+		a := gate.Get(ctx.Tx, seq)
+		if a.State == messages.ArrivalState_ARRIVAL_WAITING && join(ctx, k, a) {
+			done++
+		}
+	}
+	return done
+}
+
+func JoinedByRun(in gate.Input) bool { return in.Run != 0 }

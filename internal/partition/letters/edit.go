@@ -1,0 +1,89 @@
+package letters
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/dead"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are those about dead letters.
+var Commands = []apply.Command{apply.On(Redrive), apply.On(Edit), apply.On(Drop)}
+
+const (
+	opRedrive = "redrive"
+	opDrop    = "drop"
+	opEdit    = "edit"
+)
+
+// each does something to each of some letters. Each is answered by itself.
+func each(ctx *apply.Context, op string, ids [][]byte, do func(id messages.CallID) (*messages.Reply, *messages.Error)) (*messages.Reply, *messages.Error) {
+	if len(ids) == 0 || len(ids) > messages.MaxDead {
+		return nil, messages.Errorf(messages.Invalid, op, "dead letters", "%d at once: there must be 1 to %d", len(ids), messages.MaxDead)
+	}
+	all := new(messages.Replies)
+	for _, b := range ids {
+		reply, refusal := do(messages.CallIDFrom(b))
+		if refusal != nil {
+			reply = messages.Refused(refusal).Reply
+		}
+		all.Replies = append(all.Replies, reply)
+	}
+	return &messages.Reply{Result: &messages.Reply_Replies{Replies: all}}, nil
+}
+
+func noLetter(op string, id messages.CallID) *messages.Error {
+	return messages.Errorf(messages.NotFound, op, "dead letter "+id.String(), "there is none: it was sent again or dropped, or has never died").
+		WithHint("`flowcli ls dead` shows what there is")
+}
+
+// Drop forgets letters; the calls that they were stay in lists.
+func Drop(ctx *apply.Context, c *messages.DropDead) (*messages.Reply, *messages.Error) {
+	return each(ctx, opDrop, c.Ids, func(id messages.CallID) (*messages.Reply, *messages.Error) {
+		l, ok := dead.Find(ctx.Tx, id)
+		if !ok {
+			return nil, noLetter(opDrop, id)
+		}
+		retention.DropLetter(ctx, l.Letter)
+		return &messages.Reply{}, nil
+	})
+}
+
+// Edit notes what a letter is sent again with. What it died with stays with
+// the call.
+func Edit(ctx *apply.Context, c *messages.EditDead) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(c.Id)
+	l, ok := dead.Find(ctx.Tx, id)
+	if !ok {
+		return nil, noLetter(opEdit, id)
+	}
+	subject := func() string { return "dead letter " + id.String() }
+	with, arguments := c.Value, c.Arguments
+	if l.IsMessage() {
+		if reason := plugs.Unfit("it is a message, and its value", c.Value); reason != "" {
+			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "%s", reason)
+		}
+		arguments = messages.Only(c.Value)
+	} else {
+		if c.Arguments == nil {
+			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "it is a call, and gets arguments")
+		}
+		with = call.EncodeArguments(c.Arguments)
+	}
+	refusal := calls.CheckSize(opEdit, subject, arguments)
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, opEdit, subject, arguments.References())
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	before := dead.EditedTo(ctx.Tx, l.Letter)
+	dead.Edit(ctx.Tx, l.Letter, with)
+	values.AddNames(ctx, arguments.References())
+	values.DropNames(ctx, before)
+	return &messages.Reply{}, nil
+}

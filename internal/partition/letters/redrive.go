@@ -1,0 +1,155 @@
+// Package letters sends dead letters again, changes and drops them.
+package letters
+
+import (
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/queues"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/dead"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Redrive sends letters again, each as a new call or message.
+func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *messages.Error) {
+	return each(ctx, opRedrive, c.Ids, func(id messages.CallID) (*messages.Reply, *messages.Error) {
+		return redriveOne(ctx, id, c.Owner)
+	})
+}
+
+// redriveOne sends one letter again. Asked twice, it answers with what was made of
+// the letter the first time.
+func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages.Reply, *messages.Error) {
+	l, ok := dead.Find(ctx.Tx, id)
+	if !ok {
+		again := dead.RedrivenID(id, ctx.Group)
+		if place, known := call.Find(ctx.Tx, again); known {
+			return apply.Enqueued(again, call.At(ctx.Tx, place).State, true), nil
+		}
+		if a, known := ctx.FindArrival(again); known {
+			return apply.Enqueued(again, ctx.StateOfArrival(a), true), nil
+		}
+		if d, known := retention.Remembered(ctx, again, 1); known {
+			return calls.EnqueuedAndDropped(again, d.State), nil
+		}
+		return nil, noLetter(opRedrive, id)
+	}
+	if owner == "" {
+		owner = l.Shown().Owner
+	}
+	if l.Arrival != nil {
+		return redriveArrival(ctx, l, owner)
+	}
+	again, arguments := l.Redriven(ctx.Group), l.Arguments(ctx.Tx)
+	if l.Call.Socket == messages.WorkflowSocket {
+		return redriveWorkflow(ctx, l, &messages.Enqueue{Id: again.Bytes(), Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
+			Tracking: l.Call.Tracking, Parent: l.Call.Id, Trace: messages.Follows(l.Call.Trace)})
+	}
+	size := call.Size(arguments)
+	k, refusal := target(ctx, id, l)
+	if refusal == nil {
+		refusal = calls.CheckArguments(ctx, again, opRedrive, func() string { return "dead letter " + id.String() }, arguments)
+	}
+	if refusal == nil {
+		refusal = calls.CheckCapacity(k, 1, size)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !plant.On(plant.LetterStays) {
+		retention.DropLetter(ctx, l.Letter)
+	}
+	rec := calls.Accept(ctx, k, again, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
+		Tracking: l.Call.Tracking, Parent: l.Call.Id, Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Trace: messages.Follows(l.Call.Trace)}, size)
+	rec.Events[0].Note = "sent again, in the place of call " + id.String()
+	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
+	calls.Wait(ctx, k, rec)
+	return apply.Enqueued(again, rec.State, false), nil
+}
+
+// redriveWorkflow runs a workflow again: from where it failed, or from its beginning if what
+// comes in was edited.
+func redriveWorkflow(ctx *apply.Context, l dead.Content, c *messages.Enqueue) (*messages.Reply, *messages.Error) {
+	_, edited := dead.Edited(ctx.Tx, l.Letter)
+	if !workflows.Again(ctx, l.Call, c, edited) {
+		return nil, messages.Errorf(messages.Invalid, opRedrive, "dead letter "+messages.CallIDFrom(l.Call.Id).String(), "it is a part of workflow %s", messages.CallIDFrom(l.Call.Flowparent)).
+			WithHint("send that again")
+	}
+	retention.DropLetter(ctx, l.Letter)
+	return apply.Enqueued(messages.CallIDFrom(c.Id), messages.CallState_RUNNING, false), nil
+}
+
+// redriveArrival lets a message come to its target again. Its way there begins
+// anew: whoever sends it again has seen how far it had gone.
+func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages.Reply, *messages.Error) {
+	a, again := l.Arrival, l.Redriven(ctx.Group)
+	k, refusal := target(ctx, messages.CallIDFrom(a.Id), l)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !l.IsMessage() {
+		arguments := l.Arguments(ctx.Tx)
+		if refusal := calls.CheckCapacity(k, 1, call.Size(arguments)); refusal != nil {
+			return nil, refusal
+		}
+		retention.DropLetter(ctx, l.Letter)
+		queues.Deliver(ctx, &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority}, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
+		return apply.Enqueued(again, messages.CallState_QUEUED, false), nil
+	}
+	value := l.Value(ctx.Tx)
+	if refusal := readmits(ctx, k, a, value); refusal != nil {
+		return nil, refusal
+	}
+	retention.DropLetter(ctx, l.Letter)
+	gates.Deliver(ctx, &messages.Arrive{Id: again.Bytes(), Socket: a.Socket, Name: a.Name, Plug: a.Plug, PlugName: a.PlugName, Argument: a.Argument, Value: value,
+		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace})
+	state := messages.CallState_QUEUED
+	if fresh, atGate := ctx.FindArrival(again); atGate {
+		state = ctx.StateOfArrival(fresh)
+	}
+	return apply.Enqueued(again, state, false), nil
+}
+
+// target is the socket that a letter is sent to again.
+func target(ctx *apply.Context, id messages.CallID, l dead.Content) (*socket.Socket, *messages.Error) {
+	c := l.Shown()
+	if k, ok := ctx.Socket(c.Socket); ok && k.Stage == socket.Open {
+		return k, nil
+	}
+	return nil, messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "its target, socket %s, is gone", c.Name)
+}
+
+// readmits refuses a message that would only die again, or make a call that lacks
+// what its gate joined: the gate it was for is gone, does not wait for it any
+// more, or is full.
+func readmits(ctx *apply.Context, k *socket.Socket, a *messages.Arrival, value []byte) *messages.Error {
+	subject, inputs := "dead letter "+messages.CallIDFrom(a.Id).String(), gate.Inputs(k.Config)
+	switch {
+	case len(inputs) > 0:
+	case a.Input != "" || a.Argument != "":
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "it was for the gate of socket %s, which has none any more", k.Config.Name).
+			WithHint("add the plugs that lead there again, or send all arguments with `flowcli task run`")
+	default:
+		return calls.CheckCapacity(k, 1, call.Size(gate.Single(a.Argument, value)))
+	}
+	in, ok := gates.InputFor(k, inputs, a.Plug, a.Argument)
+	if !ok {
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "the gate of socket %s does not wait for %s any more", k.Config.Name, meantFor(a)).
+			WithHint("it waits for: %s", gate.Shown(inputs))
+	}
+	return gates.CheckInput(opRedrive, k, in)
+}
+
+// meantFor says what of a gate a message was for.
+func meantFor(a *messages.Arrival) string {
+	if a.PlugName != "" {
+		return "what plug " + a.PlugName + " delivers"
+	}
+	return a.Argument
+}

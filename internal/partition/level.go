@@ -1,0 +1,22 @@
+package partition
+
+import (
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/messages"
+)
+
+// setFeatureLevel takes over what the network may make use of from now on. A build
+// that does not support it must stop: what follows in the log may be nothing that
+// it knows.
+func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages.Reply, error) {
+	if c.Level > ctx.Supports {
+		return nil, fmt.Errorf("the network is at feature level %d, and this build supports levels up to %d: start a newer one", c.Level, ctx.Supports)
+	}
+	if ctx.Partition.Level < apply.LevelForgotten && c.Level >= apply.LevelForgotten {
+		ctx.Partition.Forgotten = max(0, min((ctx.Now-apply.Remembered.Microseconds())/1000, ctx.Partition.Latest)+1) // it was not counted before
+	}
+	ctx.Partition.Level = max(ctx.Partition.Level, c.Level)
+	return &messages.Reply{}, nil
+}

@@ -1,0 +1,45 @@
+package partition
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// listAwaiting is ListCalls for workflows that wait for somebody's answer.
+func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
+	places := workflow.Awaiting(view)
+	if l := newListing(view, q); l.sight != nil {
+		places = slices.DeleteFunc(places, func(place uint64) bool { return !l.sees(call.At(view, call.Place{Seq: place})) })
+	}
+	page := &messages.CallPage{Total: int64(len(places))}
+	if !q.Ascend {
+		slices.Reverse(places)
+	}
+	if len(cursor) == 8 {
+		last := binary.BigEndian.Uint64(cursor)
+		places = slices.DeleteFunc(places, func(place uint64) bool {
+			return place == last || (place > last) != q.Ascend
+		})
+	}
+	places = places[min(max(skip, 0), len(places)):]
+	rows := int(q.Rows)
+	if rows <= 0 {
+		rows = defaultRows
+	}
+	if rows = min(rows, messages.MaxPageRows); len(places) > rows {
+		places = places[:rows]
+		page.Next = binary.BigEndian.AppendUint64(nil, places[rows-1])
+	}
+	w := newWaits(view, now)
+	for _, place := range places {
+		rec := call.At(view, call.Place{Seq: place})
+		w.explain(rec)
+		page.Calls = append(page.Calls, rec.Call)
+	}
+	return page
+}

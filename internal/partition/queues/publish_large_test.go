@@ -1,0 +1,100 @@
+package queues_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/letters"
+	. "github.com/elasticcode/flow/internal/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/dead"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// publishLarge publishes a value by reference, twice among its arguments.
+func publishLarge(name string, value []byte) *messages.Publish {
+	m := PublishOf(name, "k")
+	m.Arguments = &messages.Arguments{Positional: [][]byte{value}, Named: []*messages.NamedValue{{Name: "again", Value: value}}}
+	return m
+}
+
+// A large value that is published is kept for the calls here, and until the other
+// partitions have it for those there.
+func TestLargeValueIsPublishedByReference(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) { c.Retention = &messages.Retention{Age: 1000} })
+	w.Queue("fanout", "A", "c", "d")
+	text := LargeText("news")
+	value := messages.ReferenceTo(text).Value()
+	w.Refuse(messages.Conflict, "0 of 4 chunks are here", publishLarge("news", value))
+	w.Put(text)
+	w.Do(publishLarge("news", value))
+	s := w.Grant("n1/1", "0", 1)
+	if len(s) != 1 || !bytes.Equal(s[0].Arguments.Positional[0], value) || w.GetID(copyAt(w, "news", "A")).Size != 2*uint64(len(text))+uint64(len("again")) {
+		t.Fatalf("started %v", s)
+	}
+	if sent := values.Sent(w.State, FarPartition, 1, 1); len(sent) != 1 || sent[0] != messages.ReferenceTo(text) {
+		t.Errorf("ahead of the copies goes %v", sent)
+	}
+	w.Ok(s[0])
+	configureQueue(w, &messages.Retention{Age: 1000})
+	w.Later(2 * apply.UnnamedFor.Microseconds())
+	w.Ticks()
+	w.Later(2 * apply.UnnamedFor.Microseconds())
+	w.Ticks()
+	w.Gone("news")
+	if !w.HasValue(text) {
+		t.Error("the value is gone, and a message names it that has not arrived")
+	}
+	w.Do(&messages.Delivered{To: uint32(FarPartition), Seq: outbox.Last(w.State, FarPartition)})
+	w.Later(2 * apply.UnnamedFor.Microseconds())
+	w.Ticks()
+	if w.HasValue(text) {
+		t.Error("the value is kept, and nothing names it")
+	}
+}
+
+// configureQueue sets how long publishes are kept.
+func configureQueue(w *World, r *messages.Retention) {
+	w.T.Helper()
+	w.Do(&messages.ConfigureQueue{Queue: "Q", Name: "events", Qtype: "fanout", Retention: r})
+}
+
+// Copies come behind their values; one whose socket is gone is a dead letter that
+// holds them, and can be sent again.
+func TestCopiesOfALargeValueWaitForIt(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("D")
+	w.Do(&messages.RemoveSocket{Socket: "D"})
+	text := LargeText("news")
+	f := fanOutTo("news", "A", "D")
+	f.Publish = publishLarge("news", messages.ReferenceTo(text).Value())
+	m, err := messages.NewCommand(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := &messages.Deliver{From: 9, Seq: 1, Type: uint32(m.Type), Command: m.Body}
+	w.Refuse(messages.Conflict, "0 of 4 chunks are here", d)
+	w.Refuse(messages.Conflict, "0 of 4 chunks are here", f)
+	w.Put(text)
+	w.Do(d)
+	w.Do(d) // again: it is known
+	w.Do(&messages.Cancel{Call: copyAt(w, "news", "A").Bytes()})
+	w.Later(retention.KeepAge.Microseconds() + 2*apply.UnnamedFor.Microseconds())
+	w.Ticks()
+	w.Later(2 * apply.UnnamedFor.Microseconds())
+	w.Ticks()
+	letters := letters.List(w.State, &messages.DeadQuery{Rows: 10}).Letters
+	if len(letters) != 1 || !w.HasValue(text) {
+		t.Fatalf("dead letters: %v; the value is here: %v", letters, w.HasValue(text))
+	}
+	w.Socket("D")
+	w.Do(&messages.RedriveDead{Ids: [][]byte{letters[0].Call.Id}})
+	again := w.GetID(dead.RedrivenID(messages.CallIDFrom(letters[0].Call.Id), Partition))
+	if again.State != IsQueued || again.Size != 2*uint64(len(text))+uint64(len("again")) {
+		t.Errorf("sent again, it is %v", again)
+	}
+}

@@ -1,0 +1,72 @@
+// Package queues publishes: what is sent to a queue becomes a call of each socket that
+// takes its routing key.
+package queues
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/queue"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are those about queues.
+var Commands = []apply.Command{apply.On(Configure), apply.On(Bind), apply.Always(Remove), apply.On(Publish), apply.On(FanOut)}
+
+// A queue stands among the sockets of its home partition: what is published to
+// it is a call of it, so that it is found, listed and counted like one.
+
+// Configure takes what the model says of a queue.
+func Configure(ctx *apply.Context, c *messages.ConfigureQueue) (*messages.Reply, *messages.Error) {
+	if refusal := apply.CheckID("configure", "queue", c.Queue); refusal != nil {
+		return nil, refusal
+	}
+	k, ok := ctx.Socket(c.Queue)
+	if ok && (k.Stage < socket.Removed || k.Config.Processor != "") {
+		return nil, messages.Errorf(messages.Conflict, "configure", "queue "+c.Queue, "a socket has this id")
+	}
+	if !ok {
+		k = ctx.NewSocket(c.Queue)
+	}
+	if k.Counts.Ended() > 0 && !proto.Equal(k.Config.GetRetention(), c.Retention) {
+		retention.SweepAt(ctx, k, ctx.Now)
+	}
+	k.Stage, k.Config = socket.Queue, &messages.ConfigureSocket{Socket: c.Queue, Name: c.Name, Retention: c.Retention}
+	k.SaveConfig(ctx.Tx)
+	queue.Save(ctx.Tx, c)
+	return &messages.Reply{}, nil
+}
+
+// Bind takes what the model says of a socket of a queue.
+func Bind(ctx *apply.Context, c *messages.Bind) (*messages.Reply, *messages.Error) {
+	refusal := apply.CheckID("bind", "queue", c.Queue)
+	if refusal == nil {
+		refusal = apply.CheckID("bind", "socket", c.GetBinding().GetSocket())
+	}
+	if refusal == nil && queue.Load(ctx.Tx, c.Queue) == nil {
+		refusal = messages.Errorf(messages.NotFound, "bind", "queue "+c.Queue, "there is no such queue in partition %d", ctx.Group)
+	}
+	switch {
+	case refusal != nil:
+		return nil, refusal
+	case c.Gone:
+		queue.Unbind(ctx.Tx, c.Queue, c.Binding.Socket)
+	default:
+		queue.Bind(ctx.Tx, c.Queue, c.Binding)
+	}
+	return &messages.Reply{}, nil
+}
+
+// Remove takes nothing that is published to a queue any more.
+func Remove(ctx *apply.Context, r *messages.RemoveQueue) *messages.Reply {
+	k, ok := ctx.Socket(r.Queue)
+	if !ok || k.Stage != socket.Queue {
+		return ctx.Unchanged(&messages.Reply{})
+	}
+	k.Stage = socket.Removed
+	k.SaveConfig(ctx.Tx)
+	queue.Delete(ctx.Tx, r.Queue)
+	return &messages.Reply{}
+}

@@ -1,0 +1,75 @@
+package partition
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/slots"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// removeSocket begins the end of a socket: it takes no calls any more, and goes
+// when it holds none. By force, those it holds are cancelled, some at a time.
+// Removing a socket that is not there does nothing, so that it can be repeated.
+func removeSocket(ctx *apply.Context, r *messages.RemoveSocket) *messages.Reply {
+	k, ok := ctx.Socket(r.Socket)
+	if !ok || k.Stage >= socket.Forced {
+		return ctx.Unchanged(&messages.Reply{})
+	}
+	k.Stage = socket.Draining
+	if r.Force {
+		k.Stage = socket.Forced
+	}
+	k.SaveConfig(ctx.Tx)
+	gates.Reconcile(ctx, k, apply.MaxWork)
+	ctx.Settle(k)
+	if r.Force {
+		calls.Drain(ctx, k, 0, apply.MaxWork)
+	}
+	return &messages.Reply{}
+}
+
+// removeProcessor ends a processor, at the latest with the last of its sockets. Those that are to go when their
+// calls have ended go now: nothing would run these any more.
+func removeProcessor(ctx *apply.Context, r *messages.RemoveProcessor) *messages.Reply {
+	p := ctx.Processor(r.Processor)
+	if p.Config == nil {
+		return ctx.Unchanged(&messages.Reply{})
+	}
+	p.Leaving = true
+	if ctx.Partition.Level >= messages.LevelLeaving && p.Sockets > 0 {
+		for _, k := range socket.All(ctx.Tx) {
+			if k.Stage == socket.Draining && k.Config.Processor == p.ID {
+				removeSocket(ctx, &messages.RemoveSocket{Socket: k.ID, Force: true})
+			}
+		}
+	}
+	return &messages.Reply{}
+}
+
+// removeEmpty removes the sockets and processors that were to go and are empty. It
+// says whether slots were taken back: their calls may be leased elsewhere.
+func removeEmpty(ctx *apply.Context) (again bool) {
+	for _, i := range ctx.Sockets.Touched {
+		k := i.Value
+		if (k.Stage == socket.Draining || k.Stage == socket.Forced) && k.Empty() {
+			k.Stage = socket.Removed
+			k.SaveConfig(ctx.Tx)
+			ctx.Processor(k.Config.Processor).Sockets--
+		}
+	}
+	for _, i := range ctx.Processors.Touched {
+		p := i.Value
+		if !p.Leaving || p.Sockets > 0 {
+			continue
+		}
+		for _, l := range ctx.SlotsOf(p) {
+			slots.TakeBack(ctx, l, "the processor of its slot was removed")
+			again = true
+		}
+		p.Config, p.Leaving = nil, false
+		calls.SetProcessorRate(ctx, p, "")
+	}
+	return again
+}

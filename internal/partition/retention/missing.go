@@ -1,0 +1,24 @@
+package retention
+
+import (
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/dedup"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Missing says why there is no call with an id: it was dropped after its end, or
+// has never been there.
+func Missing(view kv.View, op string, id messages.CallID) *messages.Error {
+	subject := "call " + id.String()
+	d, ok := dedup.Find(view, id)
+	if place, known := call.Known(view, id); known {
+		_, here := call.Find(view, id)
+		d.State, ok = call.At(view, place).State, !here
+	}
+	if ok {
+		return messages.Dropped(op, subject, d.State)
+	}
+	return messages.Errorf(messages.NotFound, op, subject, "there is no such call").
+		WithHint("`flowcli ls calls` shows the latest")
+}

@@ -1,0 +1,56 @@
+package retention
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/dedup"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Remembered gives what is remembered of count ids from first on.
+func Remembered(ctx *apply.Context, first messages.CallID, count int) (call.Dropped, bool) {
+	if ctx.Partition.Remembered == 0 {
+		return call.Dropped{}, false // most calls are kept for longer than their ids have to be, and each call asks
+	}
+	return dedup.FindAny(ctx.Tx, first, count)
+}
+
+// remember keeps the ids of what was dropped until the time in which they may
+// be sent again is over.
+func remember(ctx *apply.Context, d call.Dropped) {
+	until := d.Ended + apply.Remembered.Microseconds()
+	if until <= ctx.Now {
+		ctx.Partition.Forgot(d.First, d.Ended)
+		return
+	}
+	dedup.Keep(ctx.Tx, d, until)
+	ctx.Partition.Remembered++
+	forgetAt(ctx, until)
+}
+
+// forgetAt sets when ids are forgotten next, if none are sooner.
+func forgetAt(ctx *apply.Context, at int64) {
+	p := &ctx.Partition
+	if p.Forget != 0 {
+		if p.Forget <= at {
+			return
+		}
+		timer.Drop(ctx.Tx, timer.Timer{At: p.Forget, Kind: timer.Forget})
+	}
+	p.Forget = at
+	ctx.SetTimer(timer.Timer{At: at, Kind: timer.Forget})
+}
+
+// Forget forgets up to budget ids, and gives how many.
+func Forget(ctx *apply.Context, budget int) int {
+	done, next := dedup.Forget(ctx.Tx, ctx.Partition.Forget, ctx.Now, budget, func(id messages.CallID, until int64) {
+		ctx.Partition.Forgot(id, until-apply.Remembered.Microseconds())
+	})
+	ctx.Partition.Forget = 0
+	ctx.Partition.Remembered -= uint64(done)
+	if next != 0 {
+		forgetAt(ctx, next)
+	}
+	return max(1, done)
+}

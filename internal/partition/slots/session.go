@@ -1,0 +1,175 @@
+// Package slots opens and ends the sessions of nodes, and takes their word for how many
+// calls each of their slots can hold.
+package slots
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are those about sessions and their slots.
+var Commands = []apply.Command{apply.On(Grant), apply.On(Revoke), apply.On(EndSession)}
+
+// Grant sets what a slot takes. The first grant of a session opens it, and ends
+// the older ones of its node: they ran in a process that is gone.
+func Grant(ctx *apply.Context, g *messages.Grant) (*messages.Reply, *messages.Error) {
+	session, refusal := readSession("grant", g.Session)
+	if refusal == nil {
+		refusal = admit(ctx, g, session)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	openSession(ctx, session)
+	l := bindSlot(ctx, g)
+	l.Node, l.Commit, l.Window, l.Spare = g.Node, g.Commit, g.Window, g.Spare
+	ctx.UpdateCredit(l)
+	return &messages.Reply{}, nil
+}
+
+// admit says why a grant is refused.
+func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *messages.Error {
+	name := slot.Name{Session: g.Session, Slot: g.Slot}
+	subject := fmt.Sprintf("slot %s of session %s", g.Slot, g.Session)
+	if g.Slot == "" || len(g.Slot) > slot.MaxName {
+		return messages.Errorf(messages.Invalid, "grant", subject, "a slot's name has 1 to %d bytes", slot.MaxName)
+	}
+	if g.Window > messages.MaxWindow {
+		return messages.Errorf(messages.Invalid, "grant", subject, "a window of %d calls is over the limit of %d", g.Window, messages.MaxWindow)
+	}
+	if known := slot.LoadSessions(ctx.Tx, session.Node); session.Boot < known.Lowest && !plant.On(plant.OldSession) {
+		return messages.Errorf(messages.NotFound, "grant", subject, "session ended").WithHint("start a new session")
+	}
+	p := ctx.Processor(g.Processor)
+	if p.Config == nil {
+		refusal := messages.Errorf(messages.Unavailable, "grant", subject, "processor %s is not known here yet", g.Processor)
+		refusal.RetryAfter = apply.UnknownRetry
+		return refusal
+	}
+	if l, ok := ctx.Slot(name); p.Credits.Full() && !(ok && l.Processor == g.Processor) {
+		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s has too many slots", g.Processor)
+	}
+	return nil
+}
+
+func readSession(op, text string) (messages.SessionID, *messages.Error) {
+	session, err := messages.ParseSession(text)
+	if err != nil || session.String() != text || len(text) > slot.MaxName || session.Boot == math.MaxUint64 {
+		return session, messages.Errorf(messages.Invalid, op, text, "not a session: want NODE/BOOT")
+	}
+	return session, nil
+}
+
+// openSession opens a session, if it is not open yet.
+func openSession(ctx *apply.Context, session messages.SessionID) {
+	known := slot.LoadSessions(ctx.Tx, session.Node)
+	if known.Open && known.Lowest == session.Boot {
+		return
+	}
+	if known.Open {
+		dropSession(ctx, known, "its node started again")
+	}
+	slot.Sessions{Node: session.Node, Lowest: session.Boot, Open: true}.Save(ctx.Tx)
+}
+
+// bindSlot gives the slot that a grant names, bound to the processor it names.
+func bindSlot(ctx *apply.Context, g *messages.Grant) *slot.Slot {
+	name := slot.Name{Session: g.Session, Slot: g.Slot}
+	l, ok := ctx.Slot(name)
+	if ok && l.Processor == g.Processor {
+		return l
+	}
+	if ok {
+		l.Unbind(ctx.Tx)
+		closeCredit(ctx, l)
+	} else {
+		l = &slot.Slot{Name: name}
+		ctx.Slots.Add(name, l)
+	}
+	l.Bind(ctx.Tx, g.Processor, ctx.Processor(g.Processor).Credits.Open())
+	return l
+}
+
+// Revoke takes a slot back. What it holds is queued again.
+func Revoke(ctx *apply.Context, r *messages.Revoke) (*messages.Reply, *messages.Error) {
+	l, ok := ctx.Slot(slot.Name{Session: r.Session, Slot: r.Slot})
+	if !ok {
+		return ctx.Unchanged(&messages.Reply{}), nil
+	}
+	note := "its slot was taken back"
+	if r.Reason != "" {
+		note += ": " + r.Reason
+	}
+	TakeBack(ctx, l, note)
+	return &messages.Reply{}, nil
+}
+
+// TakeBack forgets a slot; the calls it holds are queued again, uncharged. The first
+// may have begun.
+func TakeBack(ctx *apply.Context, l *slot.Slot, note string) {
+	closeSlot(ctx, l)
+	for i, lease := range l.Leases {
+		calls.GiveBack(ctx, lease, i == 0, note)
+	}
+}
+
+// closeSlot forgets a slot.
+func closeSlot(ctx *apply.Context, l *slot.Slot) {
+	closeCredit(ctx, l)
+	ctx.RemoveSlot(l)
+}
+
+// closeCredit gives a slot's index back. Where the slots that hold calls are counted,
+// another one may hold some now.
+func closeCredit(ctx *apply.Context, l *slot.Slot) {
+	p := ctx.Processor(l.Processor)
+	p.Credits.Close(l.Index)
+	if p.Config.GetConcurrency() > 0 {
+		ctx.MarkReady(p)
+	}
+}
+
+// EndSession ends a session, and those of the node that are older. What they
+// held is queued again; the call that ran at each slot is charged.
+func EndSession(ctx *apply.Context, e *messages.EndSession) (*messages.Reply, *messages.Error) {
+	session, refusal := readSession("end session", e.Session)
+	if refusal != nil {
+		return nil, refusal
+	}
+	known := slot.LoadSessions(ctx.Tx, session.Node)
+	if session.Boot < known.Lowest {
+		return ctx.Unchanged(&messages.Reply{}), nil
+	}
+	if known.Open {
+		dropSession(ctx, known, e.Reason)
+	}
+	slot.Sessions{Node: session.Node, Lowest: session.Boot + 1}.Save(ctx.Tx)
+	return &messages.Reply{}, nil
+}
+
+// dropSession takes back all slots of a session.
+func dropSession(ctx *apply.Context, session slot.Sessions, reason string) {
+	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // those that earlier commands of the entry have made are found too
+	for _, found := range slot.All(ctx.Tx, session.ID().String()) {
+		l, _ := ctx.Slot(found.Name)
+		closeSlot(ctx, l)
+		if plant.On(plant.RequeueDropped) {
+			continue
+		}
+		for i, lease := range l.Leases {
+			if i > 0 {
+				calls.GiveBack(ctx, lease, false, "the session of its slot ended")
+				continue
+			}
+			calls.EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { calls.ChargeLost(ctx, k, rec, reason) })
+		}
+	}
+}

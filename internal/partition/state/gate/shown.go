@@ -1,0 +1,50 @@
+package gate
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/codec"
+	"github.com/elasticcode/flow/messages"
+)
+
+// AsCall is an arrival as it is shown where calls are: once it is part of
+// a call, it stands for that call; its own id stays.
+func AsCall(view kv.View, a *messages.Arrival) *messages.Call {
+	if a.State != messages.ArrivalState_ARRIVAL_CONSUMED {
+		return UnjoinedCall(a)
+	}
+	place, ok := call.Find(view, messages.CallIDFrom(a.Joined))
+	if !ok {
+		codec.Fail("arrival %d is part of a call that is gone", a.Seq)
+	}
+	rec := call.At(view, place)
+	call.Fill(view, rec)
+	return JoinedCall(a.Id, rec.Call)
+}
+
+// JoinedCall is how a call looks to those who wait for one of its arrivals.
+func JoinedCall(arrival []byte, c *messages.Call) *messages.Call {
+	c = proto.CloneOf(c)
+	c.Joined, c.Id = c.Id, arrival
+	c.Arrivals = nil
+	return c
+}
+
+// UnjoinedCall is an arrival that is part of no call.
+func UnjoinedCall(a *messages.Arrival) *messages.Call {
+	c := &messages.Call{Id: a.Id, Socket: a.Socket, Name: a.Name, State: messages.CallState_WAITING, Owner: a.Owner,
+		Received: a.Received, Finished: a.Ended, Lastupdated: max(a.Received, a.Ended), Tracking: a.Tracking, Trace: a.Trace, Parent: a.Parent,
+		Taskparent: a.Taskparent, Flowparent: a.Flowparent, Priority: a.Priority, Hops: a.Hops, Plug: a.PlugName,
+		Size:   messages.ValueSize(a.Value) + call.Size(a.Arguments),
+		Events: []*messages.Event{{Name: call.Received, Time: a.Received}}}
+	switch a.State {
+	case messages.ArrivalState_ARRIVAL_DEAD:
+		c.State, c.Error = messages.CallState_FAILED, &messages.Failure{Type: "dead_letter", Message: a.Reason}
+	case messages.ArrivalState_ARRIVAL_CANCELLED:
+		c.State = messages.CallState_CANCELLED
+		c.Events = append(c.Events, &messages.Event{Name: call.Cancelled, Time: a.Ended, Note: a.Reason})
+	}
+	return c
+}

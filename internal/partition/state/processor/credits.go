@@ -1,0 +1,182 @@
+package processor
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/state/codec"
+	"github.com/elasticcode/flow/messages"
+)
+
+// MaxSlots is how many slots one processor may have in a partition.
+const MaxSlots = 1 << 15
+
+// A slot's load is one byte: how many calls it holds, or what else there is to say.
+const (
+	spare  = 0xfc // it holds none, and takes one only when no other slot is free
+	held   = 0xfd // it holds calls, and takes no more: its window is full, or it runs other code
+	none   = 0xfe // there is no slot at this index
+	closed = 0xff // it takes no calls; while there is no limit, it may hold some
+)
+
+// What a slot holds while it takes another is less than all of them.
+const _ = uint(spare - messages.MaxWindow)
+
+// Credits are the loads of a processor's slots, by index: small enough to be
+// read and written with each call, however many slots there are.
+type Credits struct {
+	load []byte
+	next int // where the search for the least loaded slot begins
+	most int // slots that may hold calls at the same time; 0: all
+}
+
+// Open gives an index to a new slot. It takes no calls until Set says so.
+func (c *Credits) Open() uint16 {
+	i := bytes.IndexByte(c.load, none)
+	if i < 0 {
+		i = len(c.load)
+		c.load = append(c.load, closed)
+	}
+	c.load[i] = closed
+	return uint16(i)
+}
+
+// Full says that no more slots fit.
+func (c *Credits) Full() bool {
+	return len(c.load) >= MaxSlots && bytes.IndexByte(c.load, none) < 0
+}
+
+// Close gives a slot's index back.
+func (c *Credits) Close(index uint16) {
+	c.load[index] = none
+	for len(c.load) > 0 && c.load[len(c.load)-1] == none {
+		c.load = c.load[:len(c.load)-1]
+	}
+	if c.next >= len(c.load) {
+		c.next = 0
+	}
+}
+
+// Limit sets how many slots may hold calls at the same time. From then on it counts of
+// each slot what Set says.
+func (c *Credits) Limit(most int) { c.most = most }
+
+// Set says how many calls a slot holds, and whether it takes another. A spare one takes
+// its first only when no other slot is free.
+func (c *Credits) Set(index uint16, leases int, open, isSpare bool) {
+	switch {
+	case open && leases == 0 && isSpare:
+		c.load[index] = spare
+	case open:
+		c.load[index] = byte(leases)
+	case leases > 0 && c.most > 0:
+		c.load[index] = held
+	default:
+		c.load[index] = closed
+	}
+}
+
+// full says that as many slots hold calls as may: only those take more.
+func (c *Credits) full() bool {
+	if c.most == 0 || len(c.load) <= c.most {
+		return false
+	}
+	holding := 0
+	for _, l := range c.load {
+		if l > 0 && l < spare || l == held && !plant.On(plant.HolderMissed) {
+			holding++
+		}
+	}
+	return holding >= c.most
+}
+
+// Indexes gives the indexes that have a slot.
+func (c *Credits) Indexes() (all []uint16) {
+	for i, l := range c.load {
+		if l != none {
+			all = append(all, uint16(i))
+		}
+	}
+	return all
+}
+
+// Load is how many calls a slot holds, if it takes another.
+func (c *Credits) Load(index uint16) (leases int, open bool) {
+	if int(index) >= len(c.load) || c.load[index] > spare {
+		return 0, false
+	}
+	if c.load[index] == spare {
+		return 0, true
+	}
+	return int(c.load[index]), true
+}
+
+// Free says whether a slot takes another call.
+func (c *Credits) Free() bool {
+	_, ok := c.least()
+	return ok
+}
+
+// Slots is how many slots there are, and how many of them take another call.
+func (c *Credits) Slots() (all, free int) {
+	for _, l := range c.load {
+		if l != none {
+			all++
+		}
+		if l <= spare {
+			free++
+		}
+	}
+	return all, free
+}
+
+// Take gives the slot that holds the fewest calls, so that a call waits behind
+// another only when every slot has one, or as many as may. Among equals they take turns,
+// which spreads calls over nodes.
+func (c *Credits) Take() (uint16, bool) {
+	i, ok := c.least()
+	if ok {
+		c.next = (i + 1) % len(c.load)
+	}
+	return uint16(i), ok
+}
+
+func (c *Credits) least() (int, bool) {
+	const nobody = 2 * spare
+	full := c.full()
+	best, at := nobody, 0
+	for n := range c.load {
+		i := n + c.next
+		if i >= len(c.load) {
+			i -= len(c.load)
+		}
+		rank := 2 * int(c.load[i])
+		switch {
+		case rank == 2*spare:
+			rank = 1 // behind those that are free, before those that are not
+		case rank > 2*spare:
+			continue
+		}
+		if full && rank < 2 {
+			continue
+		}
+		if rank < best {
+			if best, at = rank, i; best == 0 {
+				break
+			}
+		}
+	}
+	return at, best < nobody
+}
+
+func (c *Credits) append(b []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(c.next))
+	return append(b, c.load...)
+}
+
+func readCredits(r *codec.Reader) Credits {
+	c := Credits{next: int(r.Uint())}
+	c.load = append(c.load, r.Rest...)
+	return c
+}

@@ -1,0 +1,44 @@
+package processor_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/messages"
+)
+
+// TestFormerCodeIsFoundByTheMomentOfTheModel: each moment has the code that served then.
+func TestFormerCodeIsFoundByTheMomentOfTheModel(t *testing.T) {
+	const replaced = processor.MaxFormer + 5
+	tx := kv.NewOverlay(kv.NewMap())
+	p := &processor.Processor{ID: "P"}
+	serve := func(n uint64) { // n serves from moment 10n on
+		code := &messages.Code{Commit: fmt.Sprint("c", n)}
+		c := &messages.ConfigureProcessor{Processor: "P", Commit: code.Commit, Code: code, Since: 10 * n}
+		p.Replaced(tx, c)
+		p.Config = c
+	}
+	for n := range uint64(replaced + 1) {
+		serve(n)
+		serve(n) // told again, nothing is replaced
+	}
+	for moment, want := range map[uint64]string{
+		10 * replaced: "", 10*replaced + 7: "", 10*replaced - 1: fmt.Sprint("c", replaced-1), 10 * (replaced - 1): fmt.Sprint("c", replaced-1),
+		10 * (replaced - processor.MaxFormer): fmt.Sprint("c", replaced-processor.MaxFormer), 0: "",
+	} {
+		if code, forgotten := processor.CodeAt(tx, "P", moment); code.GetCommit() != want || forgotten {
+			t.Errorf("as of %d it is %q, and should be %q; forgotten: %t", moment, code.GetCommit(), want, forgotten)
+		}
+	}
+	if _, forgotten := processor.CodeAt(tx, "P", 10*(replaced-processor.MaxFormer)-1); !forgotten {
+		t.Error("nobody says that the code is gone which served before all that are kept")
+	}
+
+	p.Pinned = 10*replaced + 25 // a workflow has run before the partition hears what served when it was sent
+	serve(replaced + 1)
+	if code, _ := processor.CodeAt(tx, "P", p.Pinned); code.GetCommit() != fmt.Sprint("c", replaced) {
+		t.Errorf("what has run changes to %q", code.GetCommit())
+	}
+}

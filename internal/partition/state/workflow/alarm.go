@@ -1,0 +1,119 @@
+package workflow
+
+import (
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// Alarm is a timer of a part: it is to be set, or taken away.
+type Alarm struct {
+	Part uint32
+	At   int64 // microseconds
+	Off  bool
+}
+
+func (e *Engine) alarm(n uint32) *messages.Alarm {
+	value, ok := e.tx.Get(alarmKey(e.place, n))
+	if !ok {
+		return nil
+	}
+	a := new(messages.Alarm)
+	decode(value, a)
+	return a
+}
+
+func (e *Engine) setAlarm(n uint32, at int64) {
+	e.keepAlarm(n, &messages.Alarm{At: at, Rested: e.rested()})
+}
+
+func (e *Engine) keepAlarm(n uint32, a *messages.Alarm) {
+	e.keep(alarmKey(e.place, n), encode(a))
+	e.out.Alarms = append(e.out.Alarms, Alarm{Part: n, At: a.At})
+}
+
+func (e *Engine) dropAlarm(n uint32) {
+	if a := e.alarm(n); a != nil {
+		e.tx.Delete(alarmKey(e.place, n))
+		e.out.Alarms = append(e.out.Alarms, Alarm{n, a.At, true})
+	}
+}
+
+// Ring tells that the time of a part may be over.
+func (e *Engine) Ring(part uint32) Out {
+	e.ring(part)
+	e.advance()
+	return e.save()
+}
+
+func (e *Engine) ring(n uint32) {
+	a := e.alarm(n)
+	if a == nil || a.At > e.now || e.state.Over { // it was taken away, or set anew
+		return
+	}
+	if n != inherited && e.part(n).Kind == messages.PartKind_PART_SLEEP {
+		e.tx.Delete(alarmKey(e.place, n))
+		if s := (Step{Part: n}); e.take(s) {
+			e.state.Ended++
+			e.takeSource(s)
+			e.waited(s, cell{kind: gave, value: orNull(nil)})
+		}
+		return
+	}
+	switch late := e.rested() - a.Rested; {
+	case e.paused():
+		e.restsToo() // whoever lets it go on looks again
+	case late > 0:
+		e.keepAlarm(n, &messages.Alarm{At: a.At + late, Rested: e.rested(), Limit: a.Limit})
+	case n == inherited:
+		e.end(nil, timedOut(a.Limit))
+	default:
+		e.halt(n)
+		e.Source = nil
+		e.fails(Step{Part: n}, e.overdue(n))
+	}
+}
+
+func timedOut(milliseconds int64) *messages.Failure {
+	return &messages.Failure{Type: "timeout", Message: "it has not ended within " + tree.TimeText(time.Duration(milliseconds)*time.Millisecond)}
+}
+
+// overdue is the failure of a limit whose time is over. What it bounds is the part behind it.
+func (e *Engine) overdue(limit uint32) *messages.Failure {
+	milliseconds := e.part(limit).Time
+	f := timedOut(milliseconds)
+	if p := e.part(limit + 1); p.Kind == messages.PartKind_PART_EVENT && e.Level >= messages.LevelUnanswered {
+		f.Message = "nobody has answered the event " + p.Event + " within " + tree.TimeText(time.Duration(milliseconds)*time.Millisecond)
+	}
+	return f
+}
+
+// halt ends all that is under way of a part, which has neither ended nor failed.
+func (e *Engine) halt(n uint32) {
+	end := e.part(n).End
+	within := func(part uint32) bool { return n <= part && part < end }
+	if list, i, in := e.around(Step{Part: n}); !in {
+		if s := e.state.Step; s != 0 && within(s-1) {
+			e.stops(Step{Part: s - 1})
+			e.state.Step = 0
+		}
+	} else if value, ok := e.tx.Get(memberKey(e.place, list, i)); ok {
+		if c := readCell(value); c.kind == runs && within(c.part) {
+			e.stops(e.step(list, i, c))
+			e.setCell(list, i, cell{kind: holds})
+		}
+	}
+	e.clear(n, end)
+}
+
+// Alarms gives when the times of parts are over.
+func Alarms(view kv.View, place uint64) (set []Alarm) {
+	for k, value := range all(view, alarms, place) {
+		a := new(messages.Alarm)
+		decode(value, a)
+		set = append(set, Alarm{Part: numberIn(k, alarms), At: a.At})
+	}
+	return set
+}

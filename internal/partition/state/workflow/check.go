@@ -1,0 +1,94 @@
+package workflow
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Check says what of a workflow's invariants does not hold, and gives the steps that are
+// under way by its own account. It is for tests and simulation.
+func Check(view kv.View, place uint64) (steps []Step, errs []error) {
+	wrong := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("workflow %d: "+format, append([]any{place}, args...)...))
+	}
+	e := reader(view, place)
+	waiting := 0
+	begun := func(s Step, over bool) {
+		kind, alone := e.part(s.Part).Kind, s.Part == e.state.Root || e.part(e.part(s.Part).Parent).Kind != messages.PartKind_PART_MAP
+		_, isHeld := view.Get(heldKey(place, s))
+		_, isAwaited := view.Get(awaitedKey(e.state.Tree, place, s.Part))
+		switch {
+		case isHeld:
+		case alone && kind == messages.PartKind_PART_SLEEP:
+			if !over && e.alarm(s.Part) == nil {
+				wrong("part %d sleeps for ever", s.Part)
+			}
+		case alone && kind == messages.PartKind_PART_EVENT:
+			if !over && !isAwaited {
+				wrong("nobody knows that part %d waits for an event", s.Part)
+			}
+		default:
+			steps = append(steps, s)
+			return
+		}
+		waiting++
+	}
+	if e.state.Step != 0 {
+		begun(Step{Part: e.state.Step - 1}, false)
+	}
+	open := map[uint32]*messages.OpenList{}
+	for k, value := range all(view, lists, place) {
+		l := new(messages.OpenList)
+		decode(value, l)
+		open[numberIn(k, lists)] = l
+	}
+	under, ended := map[uint32]uint32{}, map[uint32]uint32{}
+	for k, value := range all(view, members, place) {
+		n, i, c := numberIn(k, members), memberIn(k), readCell(value)
+		switch c.kind {
+		case runs:
+			begun(e.step(n, i, c), open[n] == nil)
+			under[n]++
+		case holds:
+			under[n]++
+		default:
+			ended[n]++
+		}
+		if open[n] == nil && !Waits(view, place) {
+			wrong("member %d of list %d is kept, and the list is over", i, n)
+		}
+	}
+	for _, n := range slices.Sorted(maps.Keys(open)) {
+		l := open[n]
+		if under[n] != l.UnderWay || ended[n] != l.Ended || l.Next != l.UnderWay+l.Ended {
+			wrong("list %d has begun %d, %d under way and %d ended; its members say %d and %d", n, l.Next, l.UnderWay, l.Ended, under[n], ended[n])
+		}
+		if _, due := view.Get(hungryKey(place, n)); inPieces(l) && !due {
+			wrong("list %d is half split or joined, and nothing goes on with it", n)
+		}
+		if l.UnderWay > most(e.part(n)) || l.Ended == l.Members && !inPieces(l) {
+			wrong("list %d has %d of %d members under way, and %d ended", n, l.UnderWay, l.Members, l.Ended)
+		}
+	}
+	switch {
+	case e.state.Over && (len(open) > 0 || e.state.Step != 0):
+		wrong("it is over, and has %d lists, and step %d", len(open), e.state.Step)
+	case e.state.Over && has(view, sources, place):
+		wrong("it is over, and keeps where a value came from")
+	case !e.state.Over && len(steps)+waiting == 0 && !Waits(view, place) && !Paused(view, place):
+		wrong("it waits for nothing")
+	case e.state.Step != 0 && len(open) > 0:
+		wrong("a step is under way beside %d lists", len(open))
+	}
+	return steps, errs
+}
+
+// readOnly is a view where an engine wants a transaction.
+type readOnly struct{ kv.View }
+
+func (readOnly) Set(_, _ []byte) { panic("a check writes nothing") }
+func (readOnly) Delete(_ []byte) { panic("a check writes nothing") }

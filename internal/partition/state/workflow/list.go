@@ -1,0 +1,230 @@
+package workflow
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/messages"
+)
+
+// openParallel begins a parallel. What comes in is kept once for all its members.
+func (e *Engine) openParallel(s Step, p *messages.Part, input []byte) {
+	if p.Members == 0 {
+		e.ends(s, []byte("[]"))
+		return
+	}
+	if p.Members > 1 && input != nil {
+		input = e.values.Keep(input, shared)
+	}
+	e.values.Name(messages.References(input))
+	e.open(s.Part, &messages.OpenList{Members: p.Members, Part: s.Part + 1, Input: input})
+}
+
+// openMap begins a map: its list is taken apart once.
+func (e *Engine) openMap(s Step, p *messages.Part, input []byte) {
+	if len(p.Over) > 0 {
+		input = p.Over
+	}
+	if r, large := messages.ReadReference(input); large && r.Size > messages.MaxInline && e.Level >= messages.LevelLongLists {
+		e.openSplit(s, r)
+		return
+	}
+	elements, f := e.elements(input)
+	switch {
+	case f != nil:
+		e.fails(s, f)
+	case len(elements) == 0:
+		e.ends(s, []byte("[]"))
+	default:
+		e.keepElements(s.Part, elements)
+		e.open(s.Part, &messages.OpenList{Members: uint32(len(elements)), Part: s.Part + 1})
+	}
+}
+
+func (e *Engine) elements(list []byte) (elements []json.RawMessage, f *messages.Failure) {
+	if size := messages.ValueSize(list); size > MaxCopy {
+		return nil, tooLarge("the list that a map is over", size, MaxCopy)
+	}
+	text := e.values.Text(list)
+	if len(text) == 0 || text[0] != '[' {
+		return nil, noList(text)
+	}
+	if err := json.Unmarshal(text, &elements); err != nil {
+		return nil, &messages.Failure{Type: "not_a_list", Message: "what came in is not JSON: " + err.Error()} // no replica stops for what a worker wrote
+	}
+	if len(elements) > MaxMembers {
+		return nil, &messages.Failure{Type: "too_large", Message: fmt.Sprintf("the list that a map is over has %d elements, and %d are the most", len(elements), MaxMembers)}
+	}
+	return elements, nil
+}
+
+func noList(text []byte) *messages.Failure {
+	return &messages.Failure{Type: "not_a_list", Message: "a map is over a list, and what came in is " + kind(text)}
+}
+
+func tooLarge(what string, size, most uint64) *messages.Failure {
+	return &messages.Failure{Type: "too_large", Message: fmt.Sprintf("%s has %d bytes, and %d are the most (%d MiB)", what, size, most, most>>20)}
+}
+
+func (e *Engine) open(n uint32, l *messages.OpenList) {
+	if e.Level >= messages.LevelLongLists {
+		l.Size = uint64(len("]"))
+	}
+	e.holdsList(Step{Part: n})
+	e.keepSource(Step{Part: n})
+	e.keep(listKey(e.place, n), encode(l))
+	e.fills = append(e.fills, n)
+}
+
+// fill begins the next member of a list, if it has room, or goes on with a list that takes several commands.
+func (e *Engine) fill(n uint32) {
+	l := e.list(n)
+	if l == nil || !inPieces(l) && (l.Next == l.Members || l.UnderWay >= most(e.part(n))) {
+		return
+	}
+	if *e.budget <= 0 || e.paused() {
+		e.keep(hungryKey(e.place, n), nil)
+		if e.paused() {
+			e.restsToo()
+		}
+		return
+	}
+	e.recallSource(Step{Part: n})
+	switch {
+	case l.Joining != nil:
+		e.joinMore(n, l)
+	case inPieces(l):
+		e.countMore(n, l)
+	default:
+		e.beginMember(n, l)
+	}
+}
+
+// inPieces says whether the elements of a list are being counted, or its members joined.
+func inPieces(l *messages.OpenList) bool {
+	return l.Joining != nil || l.Splitting != nil && !l.Splitting.Counted
+}
+
+func (e *Engine) beginMember(n uint32, l *messages.OpenList) {
+	i, child := l.Next, l.Part
+	var element []byte
+	if l.Splitting != nil {
+		element = e.nextElement(n, l)
+	}
+	l.Next++
+	l.UnderWay++
+	each := e.part(n).Kind == messages.PartKind_PART_MAP
+	if !each {
+		l.Part = e.part(child).End
+	}
+	e.keep(listKey(e.place, n), encode(l))
+	if c, ok := e.failedBefore(n, i, child); ok { // its failure was kept
+		e.note(n, i, c)
+		e.member(n, i, nil, c.failure())
+		return
+	}
+	e.fills = append(e.fills, n)
+	switch {
+	case !each:
+		e.begins(child, l.Input)
+	case l.Splitting == nil:
+		e.call(Step{child, i}, e.comes(n, i+1, e.element(n, i)))
+	case json.Valid(element): // no replica stops for what a worker wrote
+		e.call(Step{child, i}, e.comes(n, i+1, element))
+	default:
+		e.fails(Step{child, i}, &messages.Failure{Type: "not_a_list", Message: "this element of what came in is not JSON"})
+	}
+}
+
+// most is how many members of a list may be under way at a time.
+func most(p *messages.Part) uint32 {
+	if p.Concurrency == 0 {
+		return window
+	}
+	return p.Concurrency
+}
+
+// member keeps what a member of a list has given. With the last one the list ends.
+func (e *Engine) member(n, i uint32, result []byte, f *messages.Failure) {
+	l := e.list(n)
+	l.UnderWay--
+	l.Ended++
+	if l.Ended == 1 && l.Members > 1 && plant.On(plant.MemberTwice) {
+		l.Ended++
+	}
+	c := cell{kind: gave, value: result}
+	if f != nil {
+		l.Failed++
+		c = cell{kind: failed, value: encode(f)}
+	}
+	if l.Size > 0 {
+		l.Size += e.entry(n, i, c).size()
+	}
+	e.setCell(n, i, c)
+	e.keep(listKey(e.place, n), encode(l))
+	if l.Ended < l.Members {
+		if !plant.On(plant.WindowEmpty) {
+			e.fills = append(e.fills, n)
+		}
+		return
+	}
+	e.join(n, l)
+}
+
+// close ends a list.
+func (e *Engine) close(n uint32, result []byte, f *messages.Failure) {
+	e.clear(n, n+1)
+	if f != nil {
+		e.fails(Step{Part: n}, f)
+	} else {
+		e.ends(Step{Part: n}, result)
+	}
+}
+
+const toldFailures = 10 // of the members of one list
+
+// failures says which members of a list have failed: the first ones.
+func (e *Engine) failures(n uint32, l *messages.OpenList) *messages.Failure {
+	var told []string
+	for i, c := range e.cells(n) {
+		if c.kind != failed {
+			continue
+		}
+		if len(told) == toldFailures {
+			told = append(told, "…")
+			break
+		}
+		f := c.failure()
+		if e.Level >= messages.LevelStepOrigins {
+			told = append(told, fmt.Sprintf("member %d (%s: %s)", i, f.Type, f.Message))
+		} else {
+			told = append(told, fmt.Sprintf("%d %s: %s", i, f.Type, f.Message))
+		}
+	}
+	message := fmt.Sprintf("%d of %d members failed: %s", l.Failed, l.Members, strings.Join(told, "; "))
+	if e.Level >= messages.LevelBounds { // a list of lists would tell ten times as much with each level
+		message = call.Cut(message, messages.MaxTraceback)
+	}
+	return &messages.Failure{Type: "members_failed", Message: message}
+}
+
+// kind is what people call a value that is no list.
+func kind(value []byte) string {
+	if len(value) == 0 {
+		return "nothing"
+	}
+	switch value[0] {
+	case '"':
+		return "a string"
+	case '{':
+		return "an object"
+	case 't', 'f':
+		return "a boolean"
+	case 'n':
+		return "null"
+	}
+	return "a number"
+}

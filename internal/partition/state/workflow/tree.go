@@ -1,0 +1,120 @@
+package workflow
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/codec"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Plant keeps the tree of a workflow whose call is at a place. onError is the number of
+// the part that begins when it has failed; 0: there is none.
+func Plant(tx kv.Tx, values Values, place uint64, parts []*messages.Part, onError uint32, pinned uint64) {
+	for from := 0; from < len(parts); from += pageParts {
+		put(tx, key(pages, place, uint32(from/pageParts)), &messages.Parts{Parts: parts[from:min(from+pageParts, len(parts))]})
+	}
+	for _, p := range parts {
+		values.Name(references(p))
+	}
+	put(tx, stateKey(place), &messages.WorkflowState{Tree: place, OnError: onError, Pinned: pinned})
+}
+
+// Graft makes a workflow of a part that another one's map does: it reads the tree of
+// that one.
+func Graft(tx kv.Tx, place, around uint64, b Begin) {
+	put(tx, stateKey(place), &messages.WorkflowState{Tree: Load(tx, around).Tree, Root: b.Step.Part, Path: b.Path, Pinned: b.Pinned})
+}
+
+// Close ends a workflow that has begun nothing.
+func Close(tx kv.Tx, place uint64) {
+	s := Load(tx, place)
+	s.Over = true
+	put(tx, stateKey(place), s)
+}
+
+// Parts gives the tree of a workflow, and the number of the part that begins when it has
+// failed. A member of a map has none of its own.
+func Parts(view kv.View, place uint64) (parts []*messages.Part, onError uint32) {
+	for _, page := range all(view, pages, place) {
+		some := new(messages.Parts)
+		decode(page, some)
+		parts = append(parts, some.Parts...)
+	}
+	return parts, Load(view, place).OnError
+}
+
+// OnError gives the tree that begins when a workflow has failed; nil: there is none.
+func OnError(view kv.View, place uint64) (parts []*messages.Part) {
+	first := Load(view, place).OnError
+	if first == 0 {
+		return nil
+	}
+	parts, _ = Parts(view, place)
+	parts = parts[first:]
+	for _, p := range parts {
+		p.Parent = max(p.Parent, first) - first
+		p.End -= first
+	}
+	return parts
+}
+
+// Forget drops what is kept of a workflow that is over, and of which nothing is left to
+// stop.
+func Forget(tx kv.Tx, values Values, place uint64) {
+	values.Unname(messages.References(Load(tx, place).GetRerun().GetInput()))
+	drop(tx, key(resting, place), key(resting, place+1), nothing)
+	drop(tx, key(notes, place), key(notes, place+1), func(_, value []byte) { values.Unname(readCell(value).refs()) })
+	drop(tx, key(pages, place), key(pages, place+1), func(_, value []byte) {
+		some := new(messages.Parts)
+		decode(value, some)
+		for _, p := range some.Parts {
+			values.Unname(references(p))
+		}
+	})
+	tx.Delete(stateKey(place))
+}
+
+// references are the large values of a part's own arguments and list.
+func references(p *messages.Part) []messages.Reference {
+	return append(p.GetArguments().References(), messages.References(p.Over)...)
+}
+
+// part gives a part by its number.
+func (e *Engine) part(n uint32) *messages.Part {
+	page, ok := e.pages[n/pageParts]
+	if !ok {
+		value, found := e.tx.Get(key(pages, e.state.Tree, n/pageParts))
+		if !found {
+			codec.Fail("workflow %d: part %d is in no page", e.place, n)
+		}
+		some := new(messages.Parts)
+		decode(value, some)
+		page = some.Parts
+		e.pages[n/pageParts] = page
+	}
+	return page[n%pageParts]
+}
+
+// path is what people call the place of a part.
+func (e *Engine) path(s Step) string {
+	var labels []string
+	for s.Part != e.state.Root {
+		p := e.part(s.Part)
+		switch {
+		case e.part(p.Parent).Kind == messages.PartKind_PART_MAP:
+			labels = append(labels, strconv.FormatUint(uint64(s.Member), 10))
+		case p.Label != "":
+			labels = append(labels, p.Label)
+		}
+		s = Step{Part: p.Parent}
+	}
+	if e.state.Path != "" {
+		labels = append(labels, e.state.Path)
+	}
+	for i, j := 0, len(labels)-1; i < j; i, j = i+1, j-1 {
+		labels[i], labels[j] = labels[j], labels[i]
+	}
+	return strings.Join(labels, ".")
+}

@@ -1,0 +1,41 @@
+package workflow
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/elasticcode/flow/internal/partition/state/codec"
+	"github.com/elasticcode/flow/messages"
+)
+
+// failureValue is a failure as those parts get it that are told of it. input is what came
+// into the part that failed; nil: that is not told.
+func failureValue(f *messages.Failure, input []byte) []byte {
+	var b bytes.Buffer
+	w := json.NewEncoder(&b)
+	w.SetEscapeHTML(false)
+	err := w.Encode(struct {
+		Type      string `json:"type"`
+		Message   string `json:"message"`
+		Traceback string `json:"traceback"`
+		Call      string `json:"call"`
+		Path      string `json:"path"`
+	}{f.Type, f.Message, f.Traceback, f.Call, f.Path})
+	if err != nil {
+		codec.Fail("encode a failure: %v", err)
+	}
+	text := bytes.TrimRight(b.Bytes(), "}\n")
+	if input != nil {
+		text = append(append(text, `,"input":`...), input...)
+	}
+	return append(text, '}')
+}
+
+// told is a failure as the part gets it that takes the place of the failed one. A value
+// that is too large for a list is not told.
+func (e *Engine) told(f *messages.Failure, input []byte) []byte {
+	if messages.ValueSize(input) > MaxCopy {
+		input = orNull(nil)
+	}
+	return e.values.Keep(failureValue(f, e.values.Text(input)), messages.MaxInline)
+}

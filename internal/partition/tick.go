@@ -1,0 +1,88 @@
+package partition
+
+import (
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/internal/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// tick fires the timers that are due, up to a bound. What is left is due still:
+// NextTimer says so.
+func tick(ctx *apply.Context, _ *messages.Tick) *messages.Reply {
+	reply := &messages.Reply{}
+	if ctx.Partition.Wake > ctx.Now {
+		return ctx.Unchanged(reply)
+	}
+	due, next := timer.Due(ctx.Tx, ctx.Partition.Wake, ctx.Now, apply.MaxWork)
+	ctx.Partition.Wake = timer.Never // timers that are set while others fire lower it again
+	done := 0
+	for i := 0; i < len(due); i++ {
+		if done >= apply.MaxWork {
+			next = due[i].At
+			break
+		}
+		if !timer.IsSet(ctx.Tx, due[i]) {
+			continue // one that fired before it has ended what it was for
+		}
+		timer.Drop(ctx.Tx, due[i])
+		done += fire(ctx, due[i], apply.MaxWork-done)
+	}
+	ctx.Ends = ctx.Ends[:0] // a Tick has a budget of its own
+	retention.SweepDue(ctx, retention.MaxSweep)
+	ctx.Partition.Wake = min(ctx.Partition.Wake, next)
+	return reply
+}
+
+// fire does what a timer says, on up to budget calls, and gives on how many.
+func fire(ctx *apply.Context, t timer.Timer, budget int) int {
+	switch t.Kind {
+	case timer.Retry:
+		calls.Retry(ctx, t.Number())
+	case timer.Expire:
+		if plant.On(plant.ExpiredStarts) {
+			return 1
+		}
+		calls.Expire(ctx, call.Place{Seq: t.Number()})
+	case timer.ExpireBlock:
+		return calls.ExpireBlock(ctx, t.Number(), budget)
+	case timer.Drain:
+		return calls.Drain(ctx, ctx.SocketByNumber(uint32(t.Number())), t.From(), budget)
+	case timer.Dispatch:
+		ctx.MarkReady(ctx.Processor(t.Target))
+	case timer.Pace:
+		calls.WakeSocket(ctx, ctx.SocketByNumber(uint32(t.Number())))
+	case timer.AllPace:
+		calls.WakeProcessor(ctx, ctx.Processor(t.Target))
+	case timer.Leave:
+		gates.Expire(ctx, t.Number())
+	case timer.Workflow:
+		workflows.Continue(ctx, t.Number())
+	case timer.Alarm:
+		workflows.Ring(ctx, t.Number(), t.Part())
+	case timer.Tend:
+		return gates.Reconcile(ctx, ctx.SocketByNumber(uint32(t.Number())), budget)
+	case timer.Retime:
+		return gates.ChangeTimeout(ctx, ctx.SocketByNumber(uint32(t.Number())), t.Arrival(), budget)
+	case timer.DropValue:
+		return values.Drop(ctx, t)
+	case timer.Sweep:
+		ctx.SocketByNumber(uint32(t.Number())) // it is loaded: SweepDue sees that its time has come
+	case timer.Forget:
+		return retention.Forget(ctx, budget)
+	case timer.CutLine:
+		sinks.Cut(ctx, uint32(t.Number()))
+	case timer.Clear:
+		return retention.ClearArrivals(ctx, budget)
+	default:
+		apply.Fail("a timer of kind %d", t.Kind)
+	}
+	return 1
+}

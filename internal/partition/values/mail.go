@@ -1,0 +1,44 @@
+package values
+
+import (
+	"bytes"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Mail hands a message to another partition through the outbox, where it names
+// its large values until it has arrived.
+func Mail(ctx *apply.Context, to messages.GroupID, m proto.Message) {
+	command, err := messages.NewCommand(m)
+	if err != nil {
+		apply.Fail("encode a message to partition %d: %v", to, err)
+	}
+	seq, refs := outbox.Put(ctx.Tx, to, command), ReferencesIn(m)
+	for _, r := range refs {
+		value.Send(ctx.Tx, to, seq, r)
+	}
+	AddNames(ctx, refs)
+}
+
+// ReferencesIn gives the large values that a message between partitions names,
+// each once, in the order in which they are noted beside the message.
+func ReferencesIn(m proto.Message) (refs []messages.Reference) {
+	switch m := m.(type) {
+	case *messages.Arrive:
+		refs = messages.References(m.Value)
+	case *messages.BeginStep:
+		refs = m.GetCall().GetArguments().References()
+	case *messages.EndedStep:
+		refs = append(messages.References(m.Result), messages.References(m.Brings...)...)
+	case *messages.FanOut:
+		refs = m.GetPublish().GetArguments().References()
+	}
+	slices.SortFunc(refs, func(a, b messages.Reference) int { return bytes.Compare(a.Hash[:], b.Hash[:]) })
+	return slices.CompactFunc(refs, func(a, b messages.Reference) bool { return a.Hash == b.Hash })
+}

@@ -1,0 +1,204 @@
+// Package values keeps large values, which calls and messages name by reference, for as
+// long as something names them.
+package values
+
+import (
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are those about large values.
+var Commands = []apply.Command{apply.On(PutChunk)}
+
+// PutChunk keeps a part of a large value. What names the value comes behind it.
+func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messages.Error) {
+	const op = "keep large value"
+	subject := fmt.Sprintf("chunk %d of %x", c.Index, c.Hash)
+	r := messages.Reference{Size: c.Size}
+	if copy(r.Hash[:], c.Hash) != len(c.Hash) || len(c.Hash) != len(r.Hash) || c.Size == 0 || c.Size > messages.MaxValue || c.Index >= r.Chunks() {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "there is no such chunk of a value of %d bytes, and %d are the most", c.Size, messages.MaxValue)
+	}
+	from, to := r.Chunk(c.Index)
+	size, has := to-from, uint64(len(c.Data))
+	if has == 0 || has > size { // a shorter one is packed
+		return nil, messages.Errorf(messages.Invalid, op, subject, "it has %d bytes, and must have %d", has, size)
+	}
+	v, known := value.Load(ctx.Tx, r.Hash)
+	switch {
+	case known && v.Size != c.Size:
+		return nil, messages.Errorf(messages.Conflict, op, subject, "the value has %d bytes, and would have %d", v.Size, c.Size)
+	case known && v.Names > 0:
+		return ctx.Unchanged(chunkPut(v)), nil
+	case ctx.Partition.Unnamed+size > apply.MaxUnnamed:
+		refusal := messages.Errorf(messages.Exhausted, op, subject, "%d bytes of values that no call names are kept already, and %d are the most", ctx.Partition.Unnamed, uint64(apply.MaxUnnamed))
+		refusal.RetryAfter = apply.ValueRetry
+		return nil, refusal.WithHint("send it again later")
+	case !known:
+		v = fresh(ctx, r)
+	default:
+		timer.Drop(ctx.Tx, DropTimer(v))
+	}
+	if v.Put(ctx.Tx, c.Index, c.Data) {
+		ctx.Partition.Unnamed += size
+	}
+	lapse(ctx, v)
+	return chunkPut(v), nil
+}
+
+// fresh is a value of which nothing is here.
+func fresh(ctx *apply.Context, r messages.Reference) *value.Value {
+	v := &value.Value{Hash: r.Hash, Size: r.Size}
+	if ctx.Partition.Level >= messages.LevelBlake3 {
+		v.Since = ctx.Partition.Seq + 1
+	}
+	return v
+}
+
+func chunkPut(v *value.Value) *messages.Reply {
+	return &messages.Reply{Result: &messages.Reply_ChunkPut{ChunkPut: &messages.ChunkPut{Whole: v.Whole()}}}
+}
+
+// lapse lets a value that nothing names go after a time.
+func lapse(ctx *apply.Context, v *value.Value) {
+	v.Expires = ctx.Now + apply.UnnamedFor.Microseconds()
+	v.Save(ctx.Tx)
+	ctx.SetTimer(DropTimer(v))
+}
+
+// DropTimer ends the time for which a value is kept that nothing names.
+func DropTimer(v *value.Value) timer.Timer {
+	return timer.Timer{At: v.Expires, Kind: timer.DropValue, Target: string(v.Hash[:])}
+}
+
+// CheckPresent refuses values whose chunks are not all here. It must come before the
+// first write of the command that names them.
+func CheckPresent(ctx *apply.Context, op string, subject func() string, refs []messages.Reference) *messages.Error {
+	for _, r := range refs {
+		v, ok := value.Load(ctx.Tx, r.Hash)
+		if !ok {
+			return lacking(op, subject(), r, 0)
+		}
+		if v.Size != r.Size || !v.Whole() {
+			return lacking(op, subject(), r, v.Have)
+		}
+	}
+	return nil
+}
+
+func lacking(op, subject string, r messages.Reference, have uint32) *messages.Error {
+	return messages.Errorf(messages.Conflict, op, subject, "it names the value %x of %d bytes, and %d of %d chunks are here", r.Hash, r.Size, have, r.Chunks()).
+		WithHint("send the chunks first; those that nothing names are dropped after %s", apply.UnnamedFor)
+}
+
+// AddNames counts one more name for each of the references; their values are here.
+func AddNames(ctx *apply.Context, refs []messages.Reference) {
+	for _, r := range refs {
+		v := mustValue(ctx, r)
+		if v.Names++; v.Names == 1 && !plant.On(plant.NamedDropped) {
+			timer.Drop(ctx.Tx, DropTimer(v))
+			v.Expires = 0
+			ctx.Partition.Unnamed -= v.Size
+		}
+		v.Save(ctx.Tx)
+	}
+}
+
+// DropNames counts one name less. The last one gone, the value stays for a while:
+// it may come again.
+func DropNames(ctx *apply.Context, refs []messages.Reference) {
+	for _, r := range refs {
+		v := mustValue(ctx, r)
+		if v.Names == 0 {
+			apply.Fail("value %x loses a name, and has none", r.Hash)
+		}
+		if v.Names--; v.Names == 0 {
+			ctx.Partition.Unnamed += v.Size
+			lapse(ctx, v)
+		} else {
+			v.Save(ctx.Tx)
+		}
+	}
+}
+
+// MoveLarge puts references in the places of a call's arguments that are too large
+// together, and keeps their texts: a gate joins values of which each travels
+// within its command, and together they are more than a peer takes.
+func MoveLarge(ctx *apply.Context, args *messages.Arguments) {
+	for _, place := range messages.Apart(args.Places(), messages.MaxInline) {
+		if r := messages.ReferenceAt(ctx.Partition.Level, *place); keep(ctx, r, *place) {
+			*place = r.Value()
+		}
+	}
+}
+
+// keep keeps a large value whose text is at hand; nothing names it yet. It says
+// whether the value is here: not if what came of it before has another size.
+func keep(ctx *apply.Context, r messages.Reference, text []byte) bool {
+	v, known := value.Load(ctx.Tx, r.Hash)
+	switch {
+	case known && (v.Size != r.Size || v.Whole()):
+		return v.Size == r.Size
+	case !known:
+		v = fresh(ctx, r)
+	default:
+		timer.Drop(ctx.Tx, DropTimer(v))
+	}
+	for i := range r.Chunks() {
+		from, to := r.Chunk(i)
+		if v.Put(ctx.Tx, i, text[from:to]) {
+			ctx.Partition.Unnamed += to - from
+		}
+	}
+	lapse(ctx, v)
+	return true
+}
+
+// ReferencesOf gives the references that a call holds.
+func ReferencesOf(ctx *apply.Context, rec *call.Record) []messages.Reference {
+	if !rec.Large {
+		return nil // nearly always, and what is not read costs nothing
+	}
+	refs := call.Arguments(ctx.Tx, rec).References()
+	return append(refs, messages.References(call.Result(ctx.Tx, rec), call.Output(ctx.Tx, rec))...)
+}
+
+func mustValue(ctx *apply.Context, r messages.Reference) *value.Value {
+	v, ok := value.Load(ctx.Tx, r.Hash)
+	if !ok || !v.Whole() {
+		apply.Fail("value %x is named, and is not here", r.Hash)
+	}
+	return v
+}
+
+// Drop takes away a value that nothing has named for long enough. It gives
+// how much work that was.
+func Drop(ctx *apply.Context, t timer.Timer) int {
+	v, ok := value.Load(ctx.Tx, value.Hash([]byte(t.Target)))
+	if !ok || v.Names > 0 {
+		apply.Fail("a timer is set for the value %x, which does not wait for it", t.Target)
+	}
+	ctx.Partition.Unnamed -= BytesHere(ctx.Tx, v)
+	v.Delete(ctx.Tx)
+	return int(v.Have)
+}
+
+// BytesHere is how much of a value's text has come.
+func BytesHere(view kv.View, v *value.Value) (n uint64) {
+	if v.Whole() {
+		return v.Size
+	}
+	for i := range v.Reference().Chunks() {
+		if _, ok := v.Chunk(view, i); ok {
+			from, to := v.Reference().Chunk(i)
+			n += to - from
+		}
+	}
+	return n
+}

@@ -1,0 +1,208 @@
+package partition
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// waits words what calls wait for. It reads each socket and processor once, so
+// that a page of calls is worded quickly.
+type waits struct {
+	view       kv.View
+	now        int64
+	sockets    map[string]*socket.Socket
+	processors map[string]*processor.Processor
+	idle       map[string]string // why no slot runs a processor
+}
+
+func newWaits(view kv.View, now int64) *waits {
+	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[string]string{}}
+}
+
+// explain says in the call what it waits for; nothing, once it has ended.
+func (w *waits) explain(rec *call.Record) { rec.Waiting = w.why(rec).Text }
+
+// why says what a call waits for; nothing, once it has ended.
+func (w *waits) why(rec *call.Record) *messages.Explanation {
+	switch rec.State {
+	case messages.CallState_QUEUED:
+		if rec.Socket == messages.WorkflowSocket {
+			return w.workflow(rec)
+		}
+		if rec.Answered() {
+			return w.answered(rec)
+		}
+		if k := w.socket(rec.Socket); k != nil {
+			return w.queued(k, rec)
+		}
+	case messages.CallState_RUNNING:
+		return w.running(rec)
+	}
+	return &messages.Explanation{}
+}
+
+// answered says which workflow a call waits for.
+func (w *waits) answered(rec *call.Record) *messages.Explanation {
+	id := messages.CallIDFrom(rec.Workflow)
+	why := &messages.Explanation{Since: waitsSince(rec), Behind: id.String()}
+	if place, ok := call.Find(w.view, id); ok {
+		if workflow.Known(w.view, place.Seq) && workflow.Paused(w.view, place.Seq) {
+			return because(why, Paused, "its workflow %s is paused", id)
+		}
+		if round := call.At(w.view, place).Step.GetLoop().GetRound(); round > 1 {
+			return because(why, Running, "its loop is in round %d: workflow %s", round, id)
+		}
+	}
+	return because(why, Running, "its function answered with workflow %s", id)
+}
+
+// workflow says how a workflow stands, and fills in which events it waits for.
+func (w *waits) workflow(rec *call.Record) *messages.Explanation {
+	state, why := workflow.Load(w.view, rec.Seq), &messages.Explanation{Since: rec.Received}
+	steps := fmt.Sprintf("%d steps ended, %d under way", state.Ended, state.Begun-state.Ended)
+	if state.Ended == 1 {
+		steps = strings.Replace(steps, "steps", "step", 1)
+	}
+	var names []string
+	for _, e := range workflow.Awaits(w.view, rec.Seq) {
+		if rec.Awaits = append(rec.Awaits, e.Awaited); !slices.Contains(names, e.Event) {
+			names = append(names, e.Event)
+		}
+	}
+	switch {
+	case state.Paused != 0:
+		why.Since = state.Paused
+		return because(why, Paused, "paused; %s", steps)
+	case len(names) > 0:
+		return because(why, Awaiting, "waits for an answer to %s; %s", strings.Join(names[:min(3, len(names))], ", "), steps)
+	}
+	return because(why, Running, "%s", steps)
+}
+
+func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation {
+	p := w.processor(k.Config.Processor)
+	why := &messages.Explanation{Since: waitsSince(rec)}
+	if k.Config.Processor == "" {
+		return because(why, NoWorker, "its partition has not heard of its socket yet")
+	}
+	switch status := p.Config.GetStatus(); status {
+	case processor.Running:
+	case "failed":
+		return because(why, BuildFailed, "processor failed: %s", p.Config.Message)
+	case "":
+		return because(why, NoWorker, noWorker) // it is not known here yet, or not any more
+	default:
+		return because(why, status, "its processor is %s", status) // paused, stopped
+	}
+	if rec.RetryAt != 0 {
+		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1
+		return because(why, Retry, "retry in %s", apply.DurationText(rec.RetryAt-w.now))
+	}
+	if plug := k.HeldBack(); plug != nil {
+		why.Plug, why.Target = plug.Name, plug.TargetName
+		return because(why, Blocked, "held back: socket %s is full, where plug %s leads", plug.TargetName, plug.Name)
+	}
+	reason, known := w.idle[p.ID]
+	if !known {
+		reason = w.noWorker(p)
+		w.idle[p.ID] = reason
+	}
+	switch {
+	case reason == noWorker:
+		return because(why, NoWorker, "%s", reason)
+	case reason == noCPU:
+		return because(why, NoCPU, "%s", reason)
+	case strings.HasPrefix(reason, Starting):
+		return because(why, Starting, "%s", reason)
+	case reason != "":
+		return because(why, Building, "%s", reason)
+	}
+	if reason, until := calls.RateLimited(k, p); reason != "" {
+		why.Until = until
+		return because(why, RateLimited, "%s", reason)
+	}
+	if k.Config.Ordered && k.Holder.Seq != 0 && k.Holder.Seq != rec.Seq {
+		if first, ok := call.Get(w.view, k.Holder.Seq); ok {
+			why.Behind = first.ID().String()
+		}
+		return because(why, Ordered, "behind another call of an ordered socket")
+	}
+	return because(why, Turn, "behind other calls")
+}
+
+const (
+	noWorker = "no worker"
+	noCPU    = "no free CPU"
+)
+
+// noWorker says why no slot runs the processor's commit, if none does.
+func (w *waits) noWorker(p *processor.Processor) string {
+	there := false
+	for _, index := range p.Credits.Indexes() {
+		name, _ := slot.Named(w.view, p.ID, index)
+		if l, ok := slot.Load(w.view, name); ok && l.Commit == p.Config.Commit {
+			if there = true; l.Window > 0 {
+				return ""
+			}
+		}
+	}
+	if p.Config.Message != "" {
+		return p.Config.Message // e.g. building environment
+	}
+	if there && p.Config.Concurrency > 0 {
+		return noCPU // its slots have handed calls back, and wait for one
+	}
+	return noWorker
+}
+
+func (w *waits) running(rec *call.Record) *messages.Explanation {
+	why := &messages.Explanation{Since: waitsSince(rec), Node: rec.Node, Attempt: rec.Attempt}
+	l, ok := slot.Load(w.view, slot.Name{Session: rec.Session, Slot: rec.Slot})
+	if ok && len(l.Leases) > 0 && l.Leases[0].Seq != rec.Seq {
+		why.Behind = l.Leases[0].Call.String()
+		return because(why, Leased, "behind another call on node %s", rec.Node)
+	}
+	return because(why, Running, "running on node %s, attempt %d", rec.Node, rec.Attempt)
+}
+
+// waitsSince is when a call began to wait, or to run: its latest event.
+func waitsSince(rec *call.Record) int64 {
+	if n := len(rec.Events); n > 0 {
+		return rec.Events[n-1].Time
+	}
+	return rec.Received
+}
+
+func because(why *messages.Explanation, cause, format string, args ...any) *messages.Explanation {
+	why.Cause, why.Text = cause, fmt.Sprintf(format, args...)
+	return why
+}
+
+func (w *waits) socket(id string) *socket.Socket {
+	if k, ok := w.sockets[id]; ok {
+		return k
+	}
+	k, _ := socket.Load(w.view, id, nil)
+	w.sockets[id] = k
+	return k
+}
+
+func (w *waits) processor(id string) *processor.Processor {
+	p, ok := w.processors[id]
+	if !ok {
+		p = processor.Load(w.view, id, nil)
+		w.processors[id] = p
+	}
+	return p
+}

@@ -1,0 +1,149 @@
+package workflows
+
+import (
+	"slices"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Advance lets workflows go on until none has anything left to do. What ends meanwhile is
+// another turn, and no recursion.
+func Advance(ctx *apply.Context) {
+	budget := workflow.Work
+	if plant.On(plant.SecondFailure) {
+		slices.Reverse(ctx.Workflows)
+	}
+	for len(ctx.Workflows) > 0 {
+		event := ctx.Workflows[0]
+		ctx.Workflows = ctx.Workflows[1:]
+		ended := event.Ended
+		switch {
+		case ended != nil && event.Home != 0 && event.Home != ctx.Group:
+			if !plant.On(plant.StepEndLost) {
+				values.Mail(ctx, event.Home, ended)
+			}
+		case ended != nil && ended.Step.GetAnswers():
+			endAnswered(ctx, event.Place, ended)
+		case event.Answer != nil:
+			answer(ctx, event.Place, event.Answer)
+		case ended.GetNext() != nil:
+			nextRound(ctx, event.Place, ended, &budget)
+		case !event.Cancels.IsZero():
+			if place, ok := call.Find(ctx.Tx, event.Cancels); ok {
+				calls.Stop(ctx, place, "the call that it answers was cancelled")
+			}
+		case workflow.Known(ctx.Tx, event.Place): // its record may have been dropped since
+			do := event.Do
+			if ended != nil {
+				do = func(e *workflow.Engine) workflow.Out {
+					return e.Ended(workflow.Step{Part: ended.Step.GetPart(), Member: ended.Step.GetMember()}, ended.Result, ended.Error)
+				}
+			}
+			e := open(ctx, event.Place, &budget)
+			if e.Level >= messages.LevelStepOrigins {
+				e.Source = ended.GetCall()
+			}
+			carryOut(ctx, event.Place, do(e))
+		}
+	}
+}
+
+func open(ctx *apply.Context, place uint64, budget *int) *workflow.Engine {
+	e := workflow.Open(ctx.Tx, values.OfWorkflows{Ctx: ctx}, place, ctx.Now, budget)
+	e.Level = ctx.Partition.Level
+	return e
+}
+
+// carryOut does what a workflow asks for.
+func carryOut(ctx *apply.Context, place uint64, out workflow.Out) {
+	if out.More {
+		goOn(ctx, place)
+	}
+	for _, other := range out.Wake {
+		goOn(ctx, other)
+	}
+	for _, a := range out.Alarms {
+		if t := timer.AlarmOf(a.At, place, a.Part); a.Off {
+			timer.Drop(ctx.Tx, t)
+		} else {
+			ctx.SetTimer(t)
+		}
+	}
+	if len(out.Begin)+len(out.Stop) == 0 && out.End == nil {
+		return
+	}
+	home := load(ctx, place)
+	for _, b := range out.Begin {
+		begin(ctx, home, b)
+	}
+	for _, s := range out.Stop {
+		stop(ctx, home, s)
+	}
+	if out.End != nil {
+		end(ctx, home, out.End)
+	}
+}
+
+// goOn lets a workflow go on with the next command.
+func goOn(ctx *apply.Context, place uint64) {
+	ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Workflow, Target: timer.Seq(place)})
+}
+
+func load(ctx *apply.Context, place uint64) *call.Record {
+	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, place)
+	if !ok {
+		apply.Fail("workflow %d has no call", place)
+	}
+	return rec
+}
+
+// end gives a workflow its terminal state. What is to begin then is a workflow of its own,
+// for which nobody waits.
+func end(ctx *apply.Context, rec *call.Record, e *workflow.End) {
+	k := socketOf(ctx)
+	if e.Legacy != nil {
+		pass(ctx, k, rec)
+		return
+	}
+	if e.Failure == nil {
+		rec.Note(ctx.Now, call.Postrun, "")
+		calls.Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: e.Result})
+		return
+	}
+	rec.Note(ctx.Now, call.Postrun, e.Failure.Type)
+	rec.Error = e.Failure
+	calls.Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+	parts := workflow.OnError(ctx.Tx, rec.Seq)
+	if len(parts) == 0 {
+		return
+	}
+	why := workflow.Told(e.Failure)
+	other := accept(ctx, messages.StepID(rec.ID(), 0, 0, ctx.Group), &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
+		Owner: rec.Owner, Priority: rec.Priority, Tracking: rec.Tracking, Parent: rec.Id, Trace: messages.Follows(rec.Trace)}, rec.Name+" on_error")
+	other.Hops = rec.Hops + 1
+	ctx.Recent.Calls.Put(ctx.Tx, other)
+	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, other.Seq, parts, 0, workflow.Load(ctx.Tx, rec.Seq).Pinned)
+	start(ctx, other, why)
+}
+
+// Continue lets a workflow do what the command before had no room for.
+func Continue(ctx *apply.Context, place uint64) {
+	ctx.LetWorkflow(place, (*workflow.Engine).Continue)
+	if k := socketOf(ctx); k.Counts.Ended() > 0 {
+		retention.SweepAt(ctx, k, ctx.Now) // it may have held back what is to be dropped
+	}
+}
+
+// Ring tells a workflow that the time of one of its parts may be over.
+func Ring(ctx *apply.Context, place uint64, part uint32) {
+	ctx.LetWorkflow(place, func(e *workflow.Engine) workflow.Out { return e.Ring(part) })
+}

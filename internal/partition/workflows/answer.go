@@ -1,0 +1,96 @@
+package workflows
+
+import (
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// answer starts the workflow that the function of a call has answered with: as the next round of the
+// loop that the call is the last step of, or else below the call, which ends as it does.
+func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
+	rec := load(ctx, place)
+	m, refusal := unpacked(ctx, given)
+	if refusal != nil {
+		refuse(ctx, rec, &messages.Failure{Type: "bad_result", Message: refusal.Reason})
+		return
+	}
+	round := asRound(ctx, rec, given, m)
+	f := unanswerable(ctx, rec, m, round != nil)
+	var trail []byte
+	if f == nil && ctx.Partition.Level >= messages.LevelLoops {
+		trail = trailBehind(ctx, rec)
+		f = cycle(ctx, m, trail)
+	}
+	switch {
+	case f != nil:
+		refuse(ctx, rec, f)
+	case round != nil:
+		round.Step.Trail = trail
+		pass(ctx, ctx.MustSocket(rec.Socket), rec)
+		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
+	default:
+		child := acceptAnswer(ctx, rec, m, nil, &messages.Step{Loop: loopOf(ctx, rec), Trail: trail})
+		takeOverRound(ctx, rec, child, m.GetCall().GetArguments())
+		start(ctx, child, inputOf(m.GetCall()))
+	}
+}
+
+// acceptAnswer makes the workflow that a call waits for. source is the step of an earlier round
+// that answered with it; nil: the call did so itself.
+func acceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, source []byte, step *messages.Step) *call.Record {
+	child := accept(ctx, messages.CallIDFrom(rec.Workflow), &messages.Enqueue{Arguments: m.GetCall().GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
+		Tracking: rec.Tracking, Parent: rec.Id, Taskparent: source, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace)}, m.Name)
+	step.Workflow, step.Answers, step.Path = rec.Seq, true, rec.GetStep().GetPath()
+	child.Step, child.Hops = step, rec.Hops+1
+	ctx.Recent.Calls.Put(ctx.Tx, child)
+	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, child.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
+	return child
+}
+
+// refuse fails a call whose answer is not taken.
+func refuse(ctx *apply.Context, rec *call.Record, f *messages.Failure) {
+	if ctx.Partition.Level >= messages.LevelLoops && rec.Answered() {
+		rec.Workflow = nil // there never will be one to show, or to run again
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	}
+	endAnswered(ctx, rec.Seq, &messages.EndedStep{State: messages.CallState_FAILED, Error: f})
+}
+
+// unanswerable says why a call fails whose function has answered with a workflow. loops: that is
+// to be the next round of a loop.
+func unanswerable(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, loops bool) *messages.Failure {
+	switch {
+	case loops && rec.Step.Loop.Round >= messages.MaxRounds:
+		return &messages.Failure{Type: "too_many_rounds", Message: fmt.Sprintf("it answered with another round, and its loop has had %d, which is the most: it seems to go round without end. What is meant to run for ever is a schedule", messages.MaxRounds)}
+	case !loops && rec.Hops >= messages.MaxHops:
+		message := fmt.Sprintf("it answered with a workflow, and %d functions and plugs before it have led here, which is the most: it seems to go round without end", messages.MaxHops)
+		if ctx.Partition.Level >= messages.LevelLoops {
+			message += fmt.Sprintf(". A loop may have %d rounds if its step is the last of the workflow, with no list, or_else or on_error around it", messages.MaxRounds)
+		}
+		return &messages.Failure{Type: "too_deep", Message: message}
+	}
+	if reason := workflow.Misshapen(m.Parts, m.OnError); reason != "" {
+		return &messages.Failure{Type: "bad_result", Message: "the workflow that it answered with is none: " + reason}
+	}
+	refusal := calls.CheckSize(op, func() string { return m.Name }, m.GetCall().GetArguments())
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, op, func() string { return m.Name }, append(m.GetCall().GetArguments().References(), workflow.References(m.Parts)...))
+	}
+	if refusal != nil {
+		return &messages.Failure{Type: "bad_result", Message: refusal.Reason}
+	}
+	return nil
+}
+
+// endAnswered ends a call whose function had answered with a workflow.
+func endAnswered(ctx *apply.Context, place uint64, m *messages.EndedStep) {
+	if _, ok := call.Get(ctx.Tx, place); ok {
+		calls.EndAnswered(ctx, place, m)
+	}
+}

@@ -1,0 +1,226 @@
+// Package workflows applies the commands of workflows. A workflow is a call of a socket
+// that stands for all workflows of the partition: so it is found, listed, waited for and
+// dropped like any call. Its steps are calls that name it. Package workflow says which of
+// them begin.
+package workflows
+
+import (
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
+)
+
+// Commands are those about the steps of workflows.
+var Commands = []apply.Command{apply.On(Start), apply.On(BeginStep), apply.Always(EndedStep)}
+
+const op = "run workflow"
+
+// Start accepts a workflow. Its first steps begin with the same command.
+func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *messages.Error) {
+	c := m.GetCall()
+	id, refusal := calls.ReadID(ctx, c.GetId(), 1)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if reply, refusal, known := calls.AnswerRepeated(ctx, id, c.Content); known {
+		return reply, refusal
+	}
+	if m, refusal = unpacked(ctx, m); refusal != nil {
+		return nil, refusal
+	}
+	if refusal := unfit(ctx, id, m); refusal != nil {
+		return nil, refusal
+	}
+	old, refusal := before(ctx, m)
+	if refusal != nil {
+		return nil, refusal
+	}
+	rec := accept(ctx, id, c, m.Name)
+	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
+	if old != 0 {
+		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old, m.Rerun)
+		RunsAgain(ctx, m.Rerun.Of, rec.Id)
+	}
+	start(ctx, rec, inputOf(c))
+	return apply.Enqueued(id, messages.CallState_RUNNING, false), nil
+}
+
+// pinnedBy is the moment of the model whose code a workflow runs. Below its level, the release before
+// would run today's.
+func pinnedBy(ctx *apply.Context, m *messages.StartWorkflow) uint64 {
+	switch old, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.GetRerun().GetOf())); {
+	case ctx.Partition.Level < messages.LevelPins:
+		return 0
+	case m.GetRerun().GetSameCode() && ok:
+		return workflow.Load(ctx.Tx, old.Seq).Pinned
+	}
+	return m.Pinned
+}
+
+// before gives the place of the workflow that one runs again; 0: it runs none.
+func before(ctx *apply.Context, m *messages.StartWorkflow) (uint64, *messages.Error) {
+	if m.Rerun == nil {
+		return 0, nil
+	}
+	old := messages.CallIDFrom(m.Rerun.Of)
+	place, ok := call.Find(ctx.Tx, old)
+	if !ok || !workflow.Known(ctx.Tx, place.Seq) {
+		return 0, messages.Errorf(messages.NotFound, op, "workflow "+old.String(), "there is none, or not any more").WithHint("run its tree anew")
+	}
+	if !workflow.Load(ctx.Tx, place.Seq).Over {
+		return 0, messages.Errorf(messages.Conflict, op, "workflow "+old.String(), "it has not ended").WithHint("`flowcli workflow cancel` ends it")
+	}
+	if refusal := twice(ctx, m, workflow.Load(ctx.Tx, place.Seq)); refusal != nil {
+		return 0, refusal
+	}
+	return place.Seq, lost(ctx, m, call.At(ctx.Tx, place))
+}
+
+// lost refuses to run a workflow again whose results are needed and were dropped. It looks for those
+// of this partition: a step elsewhere fails when it finds none.
+func lost(ctx *apply.Context, m *messages.StartWorkflow, old *call.Record) *messages.Error {
+	at, err := tree.PlacesOf(m.Parts, old.Error.GetPath())
+	if err != nil || old.Error == nil && len(m.Rerun.From) == 0 {
+		return nil // it was cancelled, or another tree failed
+	}
+	failed := at[0].Part
+	if len(m.Rerun.From) > 0 {
+		at = m.Rerun.From
+	}
+	for _, n := range workflow.Taken(m.Parts, m.Rerun, at[0].Part) {
+		// Replicas of releases before that level ask for these too, and all must refuse alike.
+		if ctx.Partition.Level >= messages.LevelStepOrigins && replaced(m.Parts, n, at[0].Part) {
+			continue
+		}
+		if messages.GroupID(m.Parts[n].Partition) != ctx.Group {
+			continue
+		}
+		id := messages.StepID(old.ID(), n, 0, ctx.Group)
+		if _, ok := call.Find(ctx.Tx, id); !ok {
+			if ctx.Partition.Level >= messages.LevelUnbegun && old.State != messages.CallState_FINISHED && n >= failed {
+				if _, dropped := retention.Remembered(ctx, id, 1); !dropped {
+					continue // the old one did not get so far, and this one runs it
+				}
+			}
+			path := tree.PathOf(m.Parts, n)
+			return messages.Errorf(messages.Gone, op, "workflow "+old.ID().String(), "the result of %s is not kept any more, and what follows needs it", tree.Place(path)).
+				WithHint("run it again from there on: --from %s", path)
+		}
+	}
+	return nil
+}
+
+// replaced says whether a step lies in a part whose or_else holds the later part. A rerun goes straight
+// to that or_else, and the step may never have run.
+func replaced(parts []*messages.Part, step, later uint32) bool {
+	for parts[step].End <= later && parts[step].Parent != step {
+		step = parts[step].Parent
+	}
+	return parts[step].Kind == messages.PartKind_PART_OR_ELSE
+}
+
+// Again runs the tree of a workflow that has failed once more, with arguments as Start takes
+// them: from where it failed, or with whole, from its beginning. It says whether there is a
+// tree: a member of a map has none of its own.
+func Again(ctx *apply.Context, old *call.Record, c *messages.Enqueue, whole bool) bool {
+	parts, onError := workflow.Parts(ctx.Tx, old.Seq)
+	if len(parts) == 0 {
+		return false
+	}
+	rec := accept(ctx, messages.CallIDFrom(c.Id), c, old.Name)
+	workflow.Plant(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, parts, onError, 0)
+	if !whole {
+		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old.Seq, &messages.Rerun{Of: old.Id})
+	}
+	RunsAgain(ctx, old.Id, rec.Id)
+	start(ctx, rec, inputOf(c))
+	return true
+}
+
+// inputOf is what comes into a workflow: its first argument is the document.
+func inputOf(c *messages.Enqueue) []byte {
+	if given := c.GetArguments().GetPositional(); len(given) > 1 {
+		return given[1]
+	}
+	return nil
+}
+
+// unfit refuses what cannot go well. A node that knows no workflows would stop at one.
+func unfit(ctx *apply.Context, id messages.CallID, m *messages.StartWorkflow) *messages.Error {
+	subject := func() string { return m.Name }
+	if ctx.Partition.Level < messages.LevelWorkflows {
+		return messages.Errorf(messages.Unavailable, op, m.Name, "%s has not heard yet that all nodes know workflows", ctx.Group.Name()).
+			WithHint("try again in a moment; `flowcli network` shows the feature level: it rises when the last node is updated")
+	}
+	if reason := workflow.Misshapen(m.Parts, m.OnError); reason != "" {
+		return messages.Errorf(messages.Invalid, op, m.Name, "%s", reason)
+	}
+	if refusal := calls.CheckArguments(ctx, id, op, subject, m.Call.GetArguments()); refusal != nil {
+		return refusal
+	}
+	brought := append(m.Call.GetArguments().References(), workflow.References(m.Parts)...)
+	if refusal := values.CheckPresent(ctx, op, subject, append(brought, messages.References(m.GetRerun().GetInput())...)); refusal != nil {
+		return refusal
+	}
+	for _, p := range workflow.First(m.Parts) {
+		if k, ok := ctx.Socket(p.Socket); ok && messages.GroupID(p.Partition) == ctx.Group {
+			if refusal := calls.CheckRoom(ctx, k); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
+}
+
+// accept makes the call that a workflow is. It waits in no mailbox, and for no slot: for
+// its steps.
+func accept(ctx *apply.Context, id messages.CallID, c *messages.Enqueue, name string) *call.Record {
+	k := socketOf(ctx)
+	rec := calls.Accept(ctx, k, id, c, call.Size(c.Arguments))
+	if name != "" {
+		rec.Name = call.Cut(name, messages.MaxName)
+	}
+	rec.State = messages.CallState_QUEUED
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	return rec
+}
+
+func start(ctx *apply.Context, rec *call.Record, input []byte) {
+	source := rec.Taskparent // a member of a map has one
+	ctx.LetWorkflow(rec.Seq, func(e *workflow.Engine) workflow.Out {
+		if e.Level >= messages.LevelStepOrigins {
+			e.Source = source
+		}
+		return e.Start(input)
+	})
+}
+
+// Configure takes over which sinks get workflows, which is all that can be said of their socket.
+func Configure(ctx *apply.Context, c *messages.ConfigureSocket) {
+	k := socketOf(ctx)
+	before := k.Config.Sinks
+	k.Config = &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket, Sinks: c.Sinks}
+	sinks.Configured(ctx, k, before)
+	k.SaveConfig(ctx.Tx)
+}
+
+// socketOf is the socket whose calls are workflows. The first one makes it.
+func socketOf(ctx *apply.Context) *socket.Socket {
+	k, ok := ctx.Socket(messages.WorkflowSocket)
+	if !ok {
+		k = ctx.NewSocket(messages.WorkflowSocket)
+		k.Stage, k.Config = socket.Workflow, &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket}
+		k.SaveConfig(ctx.Tx)
+	}
+	return k
+}

@@ -1,0 +1,122 @@
+package workflows
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Steer holds a workflow back, or lets it go on. One that has ended, or does so already,
+// stays as it is.
+func Steer(ctx *apply.Context, place call.Place, m *messages.Steer) (*messages.Reply, *messages.Error) {
+	rec, refusal := sent(ctx, place, "steer workflow")
+	if refusal != nil {
+		return nil, refusal
+	}
+	if stateindex.Of(rec.State) != stateindex.Open || workflow.Paused(ctx.Tx, rec.Seq) == m.Pause {
+		return ctx.Unchanged(calls.CallReply(rec.Call)), nil
+	}
+	event, do := call.Resumed, func(e *workflow.Engine) workflow.Out {
+		defer goOn(ctx, rec.Seq)
+		return e.Resume()
+	}
+	if m.Pause {
+		event, do = call.Paused, (*workflow.Engine).Pause
+	}
+	rec.Note(ctx.Now, event, by(m.By))
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	ctx.LetWorkflow(rec.Seq, do)
+	return calls.CallReply(rec.Call), nil
+}
+
+// Answer answers an event that a workflow waits for.
+func Answer(ctx *apply.Context, place call.Place, m *messages.Answer) (*messages.Reply, *messages.Error) {
+	const op = "answer"
+	rec, refusal := sent(ctx, place, op)
+	if refusal != nil {
+		return nil, refusal
+	}
+	subject := "workflow " + rec.ID().String()
+	w, refusal := meant(workflow.Awaits(ctx.Tx, rec.Seq), m, op, subject)
+	if refusal == nil {
+		refusal = calls.CheckSize(op, func() string { return subject }, messages.Only(m.Value))
+	}
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, op, func() string { return subject }, messages.References(m.Value))
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	value, how := m.Value, m.Event
+	if len(value) == 0 {
+		value = []byte("null")
+	}
+	var failure *messages.Failure
+	if m.Refuse {
+		failure, how = &messages.Failure{Type: "refused", Message: m.Reason}, m.Event+" was refused: "+m.Reason
+	}
+	rec.Note(ctx.Now, call.Responded, strings.TrimSpace(how+" "+by(m.By)))
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	ctx.LetWorkflow(w.Place, func(e *workflow.Engine) workflow.Out { return e.Answer(w.Part, value, failure) })
+	return calls.CallReply(rec.Call), nil
+}
+
+// sent is a workflow that somebody has sent, or a function has answered with: no member of a
+// map.
+func sent(ctx *apply.Context, place call.Place, op string) (*call.Record, *messages.Error) {
+	rec := call.At(ctx.Tx, Current(ctx.Tx, place))
+	id := rec.ID().String()
+	switch {
+	case rec.Socket != messages.WorkflowSocket:
+		return nil, messages.Errorf(messages.Invalid, op, "call "+id, "it is a call of socket %s, and no workflow", rec.Name)
+	case rec.Step != nil && !rec.Step.Answers:
+		return nil, messages.Errorf(messages.Invalid, op, "workflow "+id, "it is a part of workflow %s", messages.CallIDFrom(rec.Flowparent)).WithHint("name that")
+	}
+	rec, _ = ctx.Recent.Calls.Take(ctx.Tx, rec.Seq)
+	return rec, nil
+}
+
+// meant is the one event that an answer is for.
+func meant(all []workflow.Waiting, m *messages.Answer, op, subject string) (w workflow.Waiting, refusal *messages.Error) {
+	var paths, others []string
+	for _, one := range all {
+		switch {
+		case one.Event != m.Event:
+			others = append(others, one.Event)
+		case m.Path == "" || one.Path == m.Path:
+			w, paths = one, append(paths, one.Path)
+		}
+	}
+	switch {
+	case len(paths) == 1:
+		return w, nil
+	case len(paths) > 1:
+		return w, messages.Errorf(messages.Conflict, op, subject, "%d parts wait for %s: %s", len(paths), m.Event, few(paths)).WithHint("say which one: --path of flowcli, path of the API")
+	case len(others) > 0:
+		return w, messages.Errorf(messages.Conflict, op, subject, "it does not wait for %s now, but for %s", m.Event, few(others))
+	}
+	return w, messages.Errorf(messages.Conflict, op, subject, "it waits for no answer").WithHint("`flowcli workflow ls --waiting` shows which ones do")
+}
+
+// few names the first of several.
+func few(names []string) string {
+	const most = 10
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+func by(who string) string {
+	if who == "" {
+		return ""
+	}
+	return "by " + who
+}

@@ -1,0 +1,204 @@
+package workflows
+
+import (
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/plugs"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// begin makes the call that a step is: here, or in the partition of its socket. What a map
+// does for an element is a workflow here, unless it is a call.
+func begin(ctx *apply.Context, home *call.Record, b workflow.Begin) {
+	to := partitionOf(ctx, b.Part)
+	c := &messages.Enqueue{Id: messages.StepID(home.ID(), b.Step.Part, b.Step.Member, to).Bytes(), Socket: b.Part.Socket, Owner: home.Owner,
+		Priority: home.Priority, Tracking: home.Tracking, Parent: home.Id, Taskparent: b.Source, Flowparent: home.Id, Trace: messages.Follows(home.Trace)}
+	if b.Part.Priority != 0 {
+		c.Priority = b.Part.Priority
+	}
+	which := &messages.Step{Workflow: home.Seq, Part: b.Step.Part, Member: b.Step.Member, Path: b.Path, Policy: b.Part.Policy, Hops: home.Hops, Pinned: b.Pinned}
+	if b.First {
+		which.Trail = home.Step.GetTrail()
+	}
+	if b.Last {
+		which.Loop = home.Step.GetLoop()
+	}
+	if b.Part.Kind != messages.PartKind_PART_STEP {
+		beginPart(ctx, home, c, which, b)
+		return
+	}
+	m := &messages.BeginStep{Call: c, Name: b.Part.Name, Step: which}
+	if reason := giveArguments(ctx, c, b); reason != "" {
+		failed(ctx, m, &messages.Failure{Type: "too_large", Message: reason})
+		return
+	}
+	if b.Takes != nil {
+		past := pastSteps(ctx, home, b, to)
+		m.Takes, m.Earlier = past[0], past[1:]
+	}
+	if to == ctx.Group {
+		deliver(ctx, m)
+	} else {
+		values.Mail(ctx, to, m)
+	}
+}
+
+// giveArguments gives a step its arguments, or says why it can have no call: one in another partition would never
+// hear of it, nor of anything behind it.
+func giveArguments(ctx *apply.Context, c *messages.Enqueue, b workflow.Begin) (reason string) {
+	large, bounded := values.OfWorkflows{Ctx: ctx}, ctx.Partition.Level >= messages.LevelBounds
+	if bounded {
+		if n := b.TooMany(large); n > 0 {
+			return fmt.Sprintf("what came in is spread over %d arguments, and no call has that many: hand it on as one", n)
+		}
+	}
+	c.Arguments = b.Arguments(large)
+	values.MoveLarge(ctx, c.Arguments)
+	if bounded {
+		if refusal := calls.CheckSize(op, func() string { return b.Part.Name }, c.Arguments); refusal != nil {
+			return refusal.Reason
+		}
+	}
+	return ""
+}
+
+func partitionOf(ctx *apply.Context, p *messages.Part) messages.GroupID {
+	if p.Kind == messages.PartKind_PART_STEP {
+		return messages.GroupID(p.Partition)
+	}
+	return ctx.Group
+}
+
+// beginPart begins a workflow that is a member of a map.
+func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which *messages.Step, b workflow.Begin) {
+	c.Arguments = &messages.Arguments{Positional: [][]byte{[]byte("null"), b.Input}}
+	values.MoveLarge(ctx, c.Arguments)
+	rec := accept(ctx, messages.CallIDFrom(c.Id), c, home.Name)
+	rec.Step, rec.Hops = which, which.Hops
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	workflow.Graft(ctx.Tx, rec.Seq, home.Seq, b)
+	old, ok := earlier(ctx, home, b)
+	switch {
+	case ok && old.State == messages.CallState_FINISHED && len(b.Takes.From) == 0:
+		workflow.Close(ctx.Tx, rec.Seq)
+		take(ctx, socketOf(ctx), rec, old)
+		return
+	case ok:
+		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old.Seq, &messages.Rerun{Of: old.Id, From: b.Takes.From, Input: b.Takes.Input})
+	}
+	start(ctx, rec, c.Arguments.Positional[1])
+}
+
+// earlier is the member of the workflow that ran before, if there was one.
+func earlier(ctx *apply.Context, home *call.Record, b workflow.Begin) (*call.Record, bool) {
+	if b.Takes == nil {
+		return nil, false
+	}
+	place, ok := call.Find(ctx.Tx, latestMade(ctx, pastSteps(ctx, home, b, ctx.Group)))
+	if !ok || !workflow.Known(ctx.Tx, place.Seq) {
+		return nil, false
+	}
+	return call.At(ctx.Tx, place), true
+}
+
+// take ends a new call with the result of one that has finished before.
+func take(ctx *apply.Context, k *socket.Socket, rec, old *call.Record) {
+	rec.Note(ctx.Now, call.TakenOver, "from call "+old.ID().String())
+	rec.Commit, rec.Node = old.Commit, old.Node
+	calls.Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: call.Result(ctx.Tx, old), Taken: true})
+}
+
+// BeginStep takes a step of a workflow in another partition.
+func BeginStep(ctx *apply.Context, m *messages.BeginStep) (*messages.Reply, *messages.Error) {
+	id, refusal := calls.ReadID(ctx, m.GetCall().GetId(), 1)
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, "begin step", id.String, values.ReferencesIn(m))
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	deliver(ctx, m)
+	return &messages.Reply{}, nil
+}
+
+// deliver makes the call of a step in this partition. It never refuses: a step that can
+// have no call has failed.
+func deliver(ctx *apply.Context, m *messages.BeginStep) {
+	id := messages.CallIDFrom(m.Call.Id)
+	if calls.Known(ctx, id) {
+		return
+	}
+	k, ok := ctx.Socket(m.Call.Socket)
+	if !ok || k.Stage != socket.Open {
+		failed(ctx, m, &messages.Failure{Type: "no_socket", Message: "socket " + m.Name + " is gone"})
+		return
+	}
+	if refusal := calls.CheckSize(op, k.String, m.Call.Arguments); refusal != nil {
+		failed(ctx, m, &messages.Failure{Type: "too_large", Message: refusal.Reason})
+		return
+	}
+	if _, forgotten := processor.CodeAt(ctx.Tx, k.Config.Processor, m.Step.GetPinned()); forgotten {
+		failed(ctx, m, &messages.Failure{Type: "code_gone", Message: fmt.Sprintf("the code that its workflow began with was replaced over %d times since, and is not kept any more: run the workflow again, which goes on with today's", processor.MaxFormer)})
+		return
+	}
+	taken := messages.CallIDFrom(m.Takes)
+	if len(m.Earlier) > 0 {
+		taken = latestMade(ctx, append([][]byte{m.Takes}, m.Earlier...))
+	}
+	if d, ok := retention.Remembered(ctx, taken, 1); ok && !taken.IsZero() && d.State == messages.CallState_FINISHED {
+		failed(ctx, m, &messages.Failure{Type: "gone", Message: "its result is not kept any more, and cannot be taken over: run the workflow again from this part on, or from an earlier one"})
+		return
+	}
+	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
+	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
+	if place, ok := call.Find(ctx.Tx, taken); ok {
+		old := call.At(ctx.Tx, place)
+		if old.State == messages.CallState_FINISHED && !old.Passed() {
+			rec.State = messages.CallState_QUEUED
+			ctx.Enter(k, rec.State, rec.Size)
+			take(ctx, k, rec, old)
+			return
+		}
+		rec.Step = remembering(ctx, rec.Step, old)
+	}
+	calls.Wait(ctx, k, rec)
+}
+
+// failed tells a workflow of a step that no call was made of.
+func failed(ctx *apply.Context, m *messages.BeginStep, f *messages.Failure) {
+	f.Path = m.Step.GetPath()
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: m.Step.GetWorkflow(), Home: messages.CallIDFrom(m.Call.Flowparent).Partition(),
+		Ended: &messages.EndedStep{Step: m.Step, State: messages.CallState_FAILED, Error: f}})
+}
+
+// EndedStep hears that a step in another partition has ended.
+func EndedStep(ctx *apply.Context, m *messages.EndedStep) *messages.Reply {
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: m.Step.GetWorkflow(), Ended: m})
+	return &messages.Reply{}
+}
+
+// stop cancels the call of a step. One that has ended stays as it is.
+func stop(ctx *apply.Context, home *call.Record, s workflow.Step) {
+	const reason = "its workflow has ended, or goes on without it"
+	to := partitionOf(ctx, workflow.PartOf(ctx.Tx, home.Seq, s.Part))
+	id := messages.StepID(home.ID(), s.Part, s.Member, to)
+	if to != ctx.Group {
+		values.Mail(ctx, to, &messages.Cancel{Call: id.Bytes(), Reason: reason})
+		return
+	}
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		if plant.On(plant.StopMisses) && call.At(ctx.Tx, place).State == messages.CallState_QUEUED {
+			return
+		}
+		calls.Stop(ctx, place, reason)
+	}
+}

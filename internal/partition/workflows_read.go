@@ -1,0 +1,33 @@
+package partition
+
+import (
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Workflow tells how far a workflow is, which members of its result there are, or what came into an event. A call whose
+// function has answered with a workflow stands for that workflow. Of other calls it tells the state alone.
+func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStanding, error) {
+	id := messages.CallIDFrom(q.GetId())
+	c, ok := GetEnded(view, id)
+	if !ok {
+		return nil, retention.Missing(view, "get", id)
+	}
+	standing := &messages.WorkflowStanding{State: c.State}
+	if len(c.Workflow) > 0 {
+		id = messages.CallIDFrom(c.Workflow)
+	}
+	switch place, ok := call.Find(view, id); {
+	case !ok || !workflow.Readable(view, place.Seq):
+	case q.Question != nil:
+		standing.Question = workflow.Question(view, place.Seq, *q.Question)
+	case !q.Members:
+		standing.Progress, standing.ToCome = workflow.Progress(view, place.Seq)
+	case c.State != messages.CallState_FINISHED: // else its result has all members
+		standing.Members = workflow.Results(view, place.Seq, id, q.Known)
+	}
+	return standing, nil
+}

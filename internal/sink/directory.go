@@ -1,0 +1,173 @@
+//go:build !wasip1
+
+package sink
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
+)
+
+// directory has a directory for each socket, and in it a file for each day on which calls ended, by UTC. A line is
+// a call. Several nodes may write to the same directory.
+type directory struct{ path string }
+
+func openDirectory(_ context.Context, a sinkurl.Address, _ string) (Target, error) {
+	if err := os.MkdirAll(a.Dir(), 0o750); err != nil {
+		return nil, err
+	}
+	return directory{a.Dir()}, nil
+}
+
+func (directory) Close() error { return nil }
+
+func (d directory) Write(ctx context.Context, calls []*messages.Call) error {
+	var order []string
+	lines := map[string]*bytes.Buffer{} // by file
+	for _, c := range calls {
+		name := d.file(c)
+		if lines[name] == nil {
+			lines[name] = new(bytes.Buffer)
+			order = append(order, name)
+		}
+		lines[name].Write(line(c))
+		lines[name].WriteByte('\n')
+	}
+	for _, name := range order {
+		if err := appendTo(ctx, name, lines[name].Bytes()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d directory) file(c *messages.Call) string {
+	return filepath.Join(d.path, folder(c), time.UnixMicro(c.Finished).UTC().Format(time.DateOnly)+".jsonl")
+}
+
+// folder is where the calls of a socket stand. Workflows have one for all: their names are whatever their senders like.
+func folder(c *messages.Call) string {
+	if c.Socket == messages.WorkflowSocket {
+		return messages.WorkflowSocket
+	}
+	return fileName(c.Name)
+}
+
+// fileName is a socket's name as that of a file: without a way out of the directory.
+func fileName(socket string) string {
+	safe := strings.Map(func(r rune) rune {
+		if r == '/' || r == '\\' || r == 0 {
+			return '_'
+		}
+		return r
+	}, socket)
+	if strings.HasPrefix(safe, ".") {
+		safe = "_" + safe[1:]
+	}
+	return safe
+}
+
+// appendTo adds whole lines to a file and waits until they are on the disk. What a crash left of a
+// line goes first: its call was not taken, and comes again.
+func appendTo(ctx context.Context, name string, lines []byte) (err error) {
+	file, fresh, err := openLocked(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }() // and the lock with it
+	if err := ctx.Err(); err != nil {                       // the file system has hung, and who wrote has gone on
+		return err
+	}
+	end, err := wholeLines(file)
+	if err != nil {
+		return fmt.Errorf("read the end of %s: %w", name, err)
+	}
+	if _, err := file.WriteAt(lines, end); err != nil {
+		return errors.Join(err, file.Truncate(end))
+	}
+	if err := file.Sync(); err != nil {
+		return err
+	}
+	if fresh {
+		return errors.Join(syncDirectory(filepath.Dir(name)), syncDirectory(filepath.Dir(filepath.Dir(name))))
+	}
+	return nil
+}
+
+func openLocked(ctx context.Context, name string) (file *os.File, fresh bool, err error) {
+	if err := os.MkdirAll(filepath.Dir(name), 0o750); err != nil {
+		return nil, false, err
+	}
+	file, err = os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o640)
+	if err != nil {
+		return nil, false, err
+	}
+	if err := lock(ctx, file); err != nil {
+		return nil, false, errors.Join(fmt.Errorf("lock %s: %w", name, err), file.Close())
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, false, errors.Join(err, file.Close())
+	}
+	return file, info.Size() == 0, nil
+}
+
+// lockAgain is the pause before a file is tried again that another program has locked.
+const lockAgain = 5 * time.Millisecond
+
+// lock waits no longer than the context allows: a program that never lets go would keep the node from ending.
+func lock(ctx context.Context, file *os.File) error {
+	for {
+		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if !errors.Is(err, syscall.EWOULDBLOCK) {
+			return err
+		}
+		if !wake.After(ctx, lockAgain) {
+			return fmt.Errorf("another program holds it: %w", ctx.Err())
+		}
+	}
+}
+
+// wholeLines gives where the last whole line of a file ends, and cuts off what follows.
+func wholeLines(file *os.File) (end int64, err error) {
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return 0, err
+	}
+	block := make([]byte, 64<<10)
+	for end = size; end > 0; {
+		from := max(0, end-int64(len(block)))
+		part := block[:end-from]
+		if _, err := file.ReadAt(part, from); err != nil {
+			return 0, err
+		}
+		if at := bytes.LastIndexByte(part, '\n'); at >= 0 {
+			end = from + int64(at) + 1
+			break
+		}
+		end = from
+	}
+	if end < size {
+		return end, file.Truncate(end)
+	}
+	return end, nil
+}
+
+func syncDirectory(path string) error {
+	d, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}

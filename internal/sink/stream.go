@@ -1,0 +1,248 @@
+package sink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/messages"
+)
+
+// stream carries the calls of a partition to one sink.
+type stream struct {
+	*Carrier
+	sink   *messages.Object
+	logger *slog.Logger
+	stop   context.CancelFunc
+	done   chan struct{}
+	target Target       // nil: it is not connected
+	hangs  chan attempt // gets the try that is under way, or has not ended in its time; nil: there is none
+	told   string       // why it failed, as the partition knows
+
+	news    chan struct{}
+	mu      sync.Mutex
+	waiting map[string]int // sockets that may have calls for it, and how often it has heard of each
+	order   []string       // likewise, the next one first
+}
+
+// hear takes sockets of which calls have ended.
+func (s *stream) hear(sockets iter.Seq[string]) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for socket := range sockets {
+		if s.waiting[socket]++; s.waiting[socket] == 1 {
+			s.order = append(s.order, socket)
+		}
+	}
+	wake.Up(s.news)
+}
+
+func (s *stream) run(ctx context.Context) {
+	defer s.leave()
+	s.look()
+	pause := firstRetry
+	for ctx.Err() == nil {
+		shipments, full := s.next()
+		if len(shipments) == 0 {
+			select {
+			case <-s.news:
+				wake.After(ctx, gatherFor)
+			case <-ctx.Done():
+			}
+			continue
+		}
+		err := s.ship(ctx, shipments)
+		switch {
+		case err == nil && !full:
+			wake.After(ctx, gatherFor)
+			fallthrough
+		case err == nil:
+			pause = firstRetry
+		case ctx.Err() == nil:
+			s.logger.Warn("write ended calls to a sink", "error", err, "again in", pause)
+			wake.After(ctx, pause)
+			pause = min(2*pause, lastRetry)
+		}
+	}
+}
+
+// look finds the sockets of which calls wait, as a new leader has to.
+func (s *stream) look() {
+	var sockets []string
+	err := s.partition.View(func(view kv.View, _ uint64) error {
+		for _, p := range sinks.List(view, s.sink.Id) {
+			if s.told = max(s.told, p.Error); p.Behind > 0 {
+				sockets = append(sockets, p.Socket)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		s.logger.Warn("read how far a sink is", "error", err)
+	}
+	s.hear(slices.Values(sockets))
+}
+
+// next gives what is to be written next, and says whether there may be more. Sockets take turns.
+func (s *stream) next() (all []sinks.Shipment, full bool) {
+	s.mu.Lock()
+	order, heard := slices.Clone(s.order), maps.Clone(s.waiting)
+	s.mu.Unlock()
+	calls, bytes := maxCalls, uint64(maxBytes)
+	empty := map[string]bool{}
+	err := s.partition.View(func(view kv.View, _ uint64) error {
+		for _, socket := range order {
+			shipment := sinks.ShipmentTo(view, s.sink.Id, socket, calls, bytes)
+			if shipment.From == shipment.To {
+				empty[socket] = true
+				continue
+			}
+			all = append(all, shipment)
+			calls -= int(shipment.To - shipment.From)
+			if full = calls <= 0 || shipment.Bytes >= bytes; full {
+				break
+			}
+			bytes -= shipment.Bytes
+		}
+		return nil
+	})
+	if err != nil {
+		s.logger.Warn("read ended calls", "error", err)
+		return nil, false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for socket := range empty {
+		if s.waiting[socket] == heard[socket] { // else another call has ended there since
+			delete(s.waiting, socket)
+			s.order = slices.DeleteFunc(s.order, func(id string) bool { return id == socket })
+		}
+	}
+	for _, shipment := range all {
+		s.order = append(slices.DeleteFunc(s.order, func(id string) bool { return id == shipment.Socket }), shipment.Socket)
+	}
+	return all, full
+}
+
+// ship writes calls, and notes that.
+func (s *stream) ship(ctx context.Context, all []sinks.Shipment) error {
+	var calls []*messages.Call
+	for _, shipment := range all {
+		calls = append(calls, shipment.Calls...)
+	}
+	err := s.write(ctx, calls)
+	var refusal *Refusal
+	if errors.As(err, &refusal) {
+		s.logger.Warn("a sink refuses a call", "call", messages.CallIDFrom(calls[refusal.Call].Id), "error", err)
+		return s.note(ctx, upTo(all, refusal))
+	}
+	if err != nil {
+		s.disconnect()
+		text := strings.Join(strings.Fields(err.Error()), " ") // PostgreSQL's client says it in several lines
+		if ctx.Err() == nil && text != s.told {
+			var moves []*messages.SinkMove
+			for _, shipment := range all {
+				moves = append(moves, &messages.SinkMove{Socket: shipment.Socket, From: shipment.From, To: shipment.From, Error: text})
+			}
+			if s.note(ctx, moves) == nil {
+				s.told = text
+			}
+		}
+		return err
+	}
+	var moves []*messages.SinkMove
+	for _, shipment := range all {
+		moves = append(moves, moved(shipment))
+	}
+	s.told = ""
+	return s.note(ctx, moves)
+}
+
+// dropped is why calls are missed that were not there any more.
+const dropped = "it was dropped before the sink took it"
+
+func moved(s sinks.Shipment) *messages.SinkMove {
+	m := &messages.SinkMove{Socket: s.Socket, From: s.From, To: s.To, Missed: s.Missed}
+	if s.Missed > 0 {
+		m.Reason = dropped
+	}
+	return m
+}
+
+// upTo gives the moves up to a call that a sink refuses, which is missed.
+func upTo(all []sinks.Shipment, r *Refusal) (moves []*messages.SinkMove) {
+	before := 0
+	for _, s := range all {
+		if r.Call < before+len(s.Calls) {
+			at := r.Call - before
+			to := s.Numbers[at] + 1
+			return append(moves, &messages.SinkMove{Socket: s.Socket, From: s.From, To: to, Missed: to - s.From - uint64(at), Reason: r.Error()})
+		}
+		before += len(s.Calls)
+		moves = append(moves, moved(s))
+	}
+	return moves
+}
+
+// write writes calls as they were, within its time.
+func (s *stream) write(ctx context.Context, calls []*messages.Call) error {
+	if len(calls) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeLimit)
+	defer cancel()
+	for _, c := range calls {
+		if err := s.whole(ctx, c); err != nil {
+			return err
+		}
+	}
+	return s.try(ctx, calls)
+}
+
+// whole puts texts in the places of references.
+func (s *stream) whole(ctx context.Context, c *messages.Call) error {
+	values := []*[]byte{&c.Result, &c.Output}
+	for i := range c.Arguments.GetPositional() {
+		values = append(values, &c.Arguments.Positional[i])
+	}
+	for _, named := range c.Arguments.GetNamed() {
+		values = append(values, &named.Value)
+	}
+	for _, v := range values {
+		if r, large := messages.ReadReference(*v); large {
+			text, err := s.partition.Fetch(ctx, r)
+			if err != nil {
+				return fmt.Errorf("read a large value of call %s: %w", messages.CallIDFrom(c.Id), err)
+			}
+			*v = text
+		}
+	}
+	return nil
+}
+
+func (s *stream) note(ctx context.Context, moves []*messages.SinkMove) error {
+	ctx, cancel := context.WithTimeout(ctx, proposeLimit)
+	defer cancel()
+	if err := s.partition.Propose(ctx, &messages.MoveSink{Sink: s.sink.Id, Moves: moves}); err != nil {
+		return fmt.Errorf("note how far the sink is: %w", err)
+	}
+	return nil
+}
+
+func (s *stream) disconnect() {
+	if s.target != nil {
+		if err := s.target.Close(); err != nil {
+			s.logger.Debug("close a sink", "error", err)
+		}
+		s.target = nil
+	}
+}
