@@ -51,7 +51,8 @@ package messages
 //	   unbegun: a rerun from a part behind the failure runs the steps in between
 //	   once: a workflow keeps what runs it again, and its rest is done once
 //	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
-const FeatureLevel = 8
+//	9  see the constants with this value
+const FeatureLevel = 9
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
 const LevelAccess = 2
