@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,14 +14,39 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// steering describes a command that changes a running workflow.
+type steering struct {
+	accepted string // the report that the command was accepted
+	event    string // the history entry that it adds; empty if the command fails when it changes nothing
+}
+
+var (
+	steerPause  = steering{"was paused", "paused"}
+	steerResume = steering{"was resumed", "resumed"}
+	steerAnswer = steering{"has its answer", ""}
+)
+
+// reached reports whether the command reached the workflow before it ended.
+func (s steering) reached(call *messages.CallInfo) bool {
+	if s.event == "" || !hasEnded(call) {
+		return true
+	}
+	for _, e := range slices.Backward(call.Events) {
+		if e.Name == steerPause.event || e.Name == steerResume.event {
+			return e.Name == s.event
+		}
+	}
+	return false
+}
+
 func newWorkflowPause(c *cli) *cobra.Command {
-	return c.newSteer("pause ID", "Hold a workflow back: what is under way runs on, and nothing more begins", pauseOpen)
+	return c.newSteer("pause ID", "Hold a workflow back: what is under way runs on, and nothing more begins", steerPause, pauseOpen)
 }
 
 // pauseOpen pauses a workflow, and fails for one that has ended. People who try that mostly mean its schedule.
 func pauseOpen(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
 	call, err := net.PauseWorkflow(ctx, id)
-	if err == nil && hasEnded(call) {
+	if err == nil && !steerPause.reached(call) {
 		return nil, messages.Errorf(messages.Conflict, "pause workflow", id, "it has ended (%s), so there is nothing to hold back", stateOf(call)).
 			WithHint("a schedule is paused with: flowcli schedule pause %s", call.Socket)
 	}
@@ -28,15 +54,15 @@ func pauseOpen(ctx context.Context, net *client.Client, id string) (*messages.Ca
 }
 
 func newWorkflowResume(c *cli) *cobra.Command {
-	return c.newSteer("resume ID", "Let a paused workflow go on", func(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
+	return c.newSteer("resume ID", "Let a paused workflow go on", steerResume, func(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
 		return net.ResumeWorkflow(ctx, id)
 	})
 }
 
-func (c *cli) newSteer(use, short string, steer func(context.Context, *client.Client, string) (*messages.CallInfo, error)) *cobra.Command {
+func (c *cli) newSteer(use, short string, how steering, steer func(context.Context, *client.Client, string) (*messages.CallInfo, error)) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Example: "flowcli workflow " + use[:len(use)-2] + "0193a1b2-c3d4-7001-8f00-0123456789ab"}
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
-		return c.steered(cmd.Context(), id, "goes on", func(net *client.Client, id string) (*messages.CallInfo, error) { return steer(cmd.Context(), net, id) })
+		return c.steered(cmd.Context(), id, how, func(net *client.Client, id string) (*messages.CallInfo, error) { return steer(cmd.Context(), net, id) })
 	})
 	return cmd
 }
@@ -50,8 +76,9 @@ func workflowOf(ctx context.Context, net *client.Client, id string) string {
 	return id // what is wrong with it, says who is asked for more
 }
 
-// steered does something with a workflow, and says how it stands then.
-func (c *cli) steered(ctx context.Context, id, done string, steer func(net *client.Client, id string) (*messages.CallInfo, error)) error {
+// steered sends a command to a workflow. It reports that the command was accepted, and then the
+// workflow's state, which may have changed again by then.
+func (c *cli) steered(ctx context.Context, id string, how steering, steer func(net *client.Client, id string) (*messages.CallInfo, error)) error {
 	net, err := c.connect()
 	if err != nil {
 		return err
@@ -63,12 +90,14 @@ func (c *cli) steered(ctx context.Context, id, done string, steer func(net *clie
 		return err
 	case c.structured():
 		return c.write(callDocument(call))
-	case hasEnded(call):
+	case !how.reached(call):
 		c.notef("workflow %s has ended: %s", id, stateOf(call))
-	case isPaused(call):
+	case hasEnded(call):
+		c.notef("workflow %s %s, and has since ended: %s", id, how.accepted, stateOf(call))
+	case how == steerPause && isPaused(call):
 		c.notef("workflow %s is %s", id, call.Waiting)
 	default:
-		c.notef("workflow %s %s%s", id, done, whyWaiting(call))
+		c.notef("workflow %s %s%s", id, how.accepted, whyWaiting(call))
 	}
 	return nil
 }
@@ -110,7 +139,7 @@ flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "
 		if err != nil {
 			return err
 		}
-		return c.steered(cmd.Context(), id, "has its answer", func(net *client.Client, id string) (*messages.CallInfo, error) {
+		return c.steered(cmd.Context(), id, steerAnswer, func(net *client.Client, id string) (*messages.CallInfo, error) {
 			request.Id = id
 			return net.Answer(cmd.Context(), request)
 		})

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -18,6 +19,10 @@ func (w fakeWorkflows) Answer(_ context.Context, r *connect.Request[messages.Ans
 func (w fakeWorkflows) Pause(_ context.Context, r *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
 	call, err := w.f.call(r.Msg.Id)
 	return connect.NewResponse(call), err
+}
+
+func (w fakeWorkflows) Resume(ctx context.Context, r *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error) {
+	return w.Pause(ctx, r)
 }
 
 // ordersIn is a network with runs of the workflow "order", the oldest first.
@@ -68,5 +73,26 @@ func TestRunsAreFoundByTheirName(t *testing.T) {
 	wants(t, s.run("workflow", "ls", "order", "--waiting", "-i"), 0, f.calls[0].Id+"\n")
 	if r := s.run("task", "logs", "-t", "order"); last[*messages.ListCallsRequest](t, f).Tracking != f.calls[0].Id {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestSteeringReportsAcceptanceWhateverHappensNext(t *testing.T) {
+	for _, test := range []struct{ command, state, waiting, event, want string }{
+		{"answer %s ok", "running", "1 step ended, 1 under way", "", "has its answer: 1 step ended"},
+		{"answer %s ok", "running", "paused; 1 step ended, 0 under way", "paused", "has its answer: paused"},
+		{"answer %s ok", "failed", "", "", "has its answer, and has since ended: failed"},
+		{"answer %s ok", "", "", "", "has its answer"},
+		{"resume %s", "finished", "", "resumed", "was resumed, and has since ended: finished"},
+		{"resume %s", "finished", "", "", "has ended: finished"},
+		{"pause %s", "finished", "", "paused", "was paused, and has since ended: finished"},
+		{"pause %s", "running", "paused; 0 steps ended, 1 under way", "paused", "is paused; 0 steps ended"},
+	} {
+		f := ordersIn(test.state)
+		call := f.calls[0]
+		call.Waiting, call.Events = test.waiting, []*messages.Event{{Name: test.event}, {Name: "postrun"}}
+		r := newShell(t, f).run(strings.Fields("workflow " + fmt.Sprintf(test.command, call.Id))...)
+		if r.code != 0 || !strings.Contains(r.err, "workflow "+call.Id+" "+test.want) {
+			t.Errorf("%+v: got %+v", test, r)
+		}
 	}
 }

@@ -181,7 +181,14 @@ func (w *world) Query(ctx context.Context, q *messages.QueryRequest) (*messages.
 	if q.Index > g.index {
 		return nil, messages.Errorf(messages.Unavailable, "query", "", "index %d is not applied yet", q.Index)
 	}
-	return query(g.state, g.index, w.now, q)
+	if w.OnQuery == nil {
+		return query(g.state, g.index, w.now, q)
+	}
+	view, err := w.OnQuery(q, g.state)
+	if err != nil {
+		return nil, err
+	}
+	return query(view, g.index, w.now, q)
 }
 
 func (w *world) View(_ context.Context, read func(kv.View, uint64) error) error {

@@ -39,6 +39,9 @@ type world struct {
 
 	FeatureLevel uint32 // that requests go by
 
+	// OnQuery is called with Mu held before a partition answers a query. It returns the view to read, or an error.
+	OnQuery func(*messages.QueryRequest, kv.View) (kv.View, error)
+
 	LetGo func()
 
 	Live      func(after *messages.LogPlace) *messages.PrintedAnswer

@@ -85,7 +85,8 @@ func (w *Workflows) answer(ctx context.Context, m *messages.AnswerRequest, heade
 	})
 }
 
-// change sends a command about a workflow to its partition, and tells how it stands then.
+// change sends a command about a workflow to its partition, and returns the workflow. If the command was
+// accepted but the workflow cannot be read, the response has no state.
 func (w *Workflows) change(ctx context.Context, op, text, owner string, header http.Header, command func(context.Context, messages.CallID, string) (proto.Message, error)) (*connect.Response[messages.CallInfo], error) {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
@@ -106,8 +107,13 @@ func (w *Workflows) change(ctx context.Context, op, text, owner string, header h
 		return nil, rpc.Annotate(ctx, err, op, "workflow "+text)
 	}
 	// Of a loop the latest round was steered, whichever was named.
-	info, err := w.Calls.Latest(bounded, &messages.CallQuery{Id: reply.GetCall().GetCall().GetId()}, position)
-	return rpc.Respond(info, rpc.Annotate(ctx, err, op, "workflow "+text))
+	steered := reply.GetCall().GetCall().GetId()
+	info, err := w.Calls.Latest(bounded, &messages.CallQuery{Id: steered}, position)
+	if err != nil {
+		// The command is committed. An error would invite a retry, which could answer the next event of the same name.
+		info = &messages.CallInfo{Id: calls.IDText(steered), IsWorkflow: true, Position: position}
+	}
+	return connect.NewResponse(info), nil
 }
 
 // Rerun runs a workflow that has ended again, as a new one. Its tree is read anew: sockets
