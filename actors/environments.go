@@ -36,14 +36,14 @@ const (
 // environmentKey names what an environment is made of. A restart makes it anew,
 // and so tries a failed build again at once.
 type environmentKey struct {
-	processor, commit, repository, module, modulepath, requirements, python string
-	restarted, secrets                                                      uint64
-	apart                                                                   bool
+	processor, commit, repository, module, modulepath, requirements, build, python string
+	restarted, secrets                                                             uint64
+	apart                                                                          bool
 }
 
 func environmentOf(o *messages.Object) environmentKey {
 	p := o.GetProcessor()
-	return environmentKey{o.Id, p.ResolvedCommit, p.Gitrepo, p.Module, p.Modulepath, p.Requirements, p.Python, p.Restarted, p.SecretsChanged, p.Apart}
+	return environmentKey{o.Id, p.ResolvedCommit, p.Gitrepo, p.Module, p.Modulepath, p.Requirements, p.Build, p.Python, p.Restarted, p.SecretsChanged, p.Apart}
 }
 
 // environment is one that is prepared, or is about to be.

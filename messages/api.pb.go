@@ -8987,9 +8987,10 @@ type ComposeChange struct {
 	Kind          Kind                   `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	Values        []*ComposeValue        `protobuf:"bytes,4,rep,name=values,proto3" json:"values,omitempty"`
-	Mark          string                 `protobuf:"bytes,5,opt,name=mark,proto3" json:"mark,omitempty"`          // of the object as it is: for ComposeRequest.seen
-	Conflict      bool                   `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"` // somebody has changed it since it was seen
-	Reads         bool                   `protobuf:"varint,7,opt,name=reads,proto3" json:"reads,omitempty"`       // its repository is read
+	Mark          string                 `protobuf:"bytes,5,opt,name=mark,proto3" json:"mark,omitempty"`                                       // of the object as it is: for ComposeRequest.seen
+	Conflict      bool                   `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"`                              // somebody has changed it since it was seen
+	Reads         bool                   `protobuf:"varint,7,opt,name=reads,proto3" json:"reads,omitempty"`                                    // its repository is read
+	SameCommitAs  string                 `protobuf:"bytes,8,opt,name=same_commit_as,json=sameCommitAs,proto3" json:"same_commit_as,omitempty"` // with reads: an earlier processor with the same repository and reference, if any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9071,6 +9072,13 @@ func (x *ComposeChange) GetReads() bool {
 		return x.Reads
 	}
 	return false
+}
+
+func (x *ComposeChange) GetSameCommitAs() string {
+	if x != nil {
+		return x.SameCommitAs
+	}
+	return ""
 }
 
 // ComposeValue is a word of a document, and what it says of an object before and
@@ -11154,7 +11162,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x18\n" +
 	"\ainverse\x18\x04 \x01(\tR\ainverse\x12-\n" +
 	"\bposition\x18\x05 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\apending\x18\x06 \x01(\bR\apending\"\xd3\x01\n" +
+	"\apending\x18\x06 \x01(\bR\apending\"\xf9\x01\n" +
 	"\rComposeChange\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
@@ -11162,7 +11170,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06values\x18\x04 \x03(\v2\x15.flow.v1.ComposeValueR\x06values\x12\x12\n" +
 	"\x04mark\x18\x05 \x01(\tR\x04mark\x12\x1a\n" +
 	"\bconflict\x18\x06 \x01(\bR\bconflict\x12\x14\n" +
-	"\x05reads\x18\a \x01(\bR\x05reads\"P\n" +
+	"\x05reads\x18\a \x01(\bR\x05reads\x12$\n" +
+	"\x0esame_commit_as\x18\b \x01(\tR\fsameCommitAs\"P\n" +
 	"\fComposeValue\x12\x12\n" +
 	"\x04word\x18\x01 \x01(\tR\x04word\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +

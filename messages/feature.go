@@ -73,6 +73,9 @@ const LevelWorkflows = 2
 // places slots for all processors, and partitions count how many hold calls.
 const LevelLent = 2
 
+// LevelBuild is the first level at which a processor can have a build command.
+const LevelBuild = 9
+
 // LevelForcedMin is the level from which on a processor may keep all CPUs of a node.
 const LevelForcedMin = 7
 

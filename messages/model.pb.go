@@ -822,6 +822,7 @@ type Processor struct {
 	Privileges       []string               `protobuf:"bytes,110,rep,name=privileges,proto3" json:"privileges,omitempty"`                               // of its functions, as a user's; none: they may run what its owner may run
 	SecretFiles      []string               `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`          // secrets that its workers have as files, each with its path in a variable: VARIABLE=NAME
 	ForceMin         bool                   `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`                  // min_slots may take all CPUs of a node, and leave other processors none
+	Build            string                 `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`                                         // shell command that runs after a Node.js project is installed; empty: none
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1248,6 +1249,13 @@ func (x *Processor) GetForceMin() bool {
 	return false
 }
 
+func (x *Processor) GetBuild() string {
+	if x != nil {
+		return x.Build
+	}
+	return ""
+}
+
 // Code is what a processor runs, and what its environment is made of.
 type Code struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1259,6 +1267,7 @@ type Code struct {
 	Python        string                 `protobuf:"bytes,6,opt,name=python,proto3" json:"python,omitempty"`
 	Restarted     uint64                 `protobuf:"varint,7,opt,name=restarted,proto3" json:"restarted,omitempty"` // index of the meta log entry that started it
 	Overrides     []*Override            `protobuf:"bytes,20,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	Build         string                 `protobuf:"bytes,21,opt,name=build,proto3" json:"build,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1347,6 +1356,13 @@ func (x *Code) GetOverrides() []*Override {
 		return x.Overrides
 	}
 	return nil
+}
+
+func (x *Code) GetBuild() string {
+	if x != nil {
+		return x.Build
+	}
+	return ""
 }
 
 // Override is a function's text that is put in the place of the repository's, or
@@ -3676,7 +3692,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xc6\x0f\n" +
+	"\"\xe3\x0f\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -3740,9 +3756,10 @@ const file_messages_model_proto_rawDesc = "" +
 	"privileges\x18n \x03(\tB\x04\x98\xb5\x18\x01R\n" +
 	"privileges\x12'\n" +
 	"\fsecret_files\x18o \x03(\tB\x04\x98\xb5\x18\x01R\vsecretFiles\x12\"\n" +
-	"\tforce_min\x18\x82\x01 \x01(\bB\x04\x98\xb5\x18\x01R\bforceMinB\t\n" +
+	"\tforce_min\x18\x82\x01 \x01(\bB\x04\x98\xb5\x18\x01R\bforceMin\x12\x1b\n" +
+	"\x05build\x18\x96\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05buildB\t\n" +
 	"\a_weightB\a\n" +
-	"\x05_idle\"\xfb\x01\n" +
+	"\x05_idle\"\x91\x02\n" +
 	"\x04Code\x12\x18\n" +
 	"\agitrepo\x18\x01 \x01(\tR\agitrepo\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -3753,7 +3770,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\frequirements\x18\x05 \x01(\tR\frequirements\x12\x16\n" +
 	"\x06python\x18\x06 \x01(\tR\x06python\x12\x1c\n" +
 	"\trestarted\x18\a \x01(\x04R\trestarted\x12/\n" +
-	"\toverrides\x18\x14 \x03(\v2\x11.flow.v1.OverrideR\toverrides\"j\n" +
+	"\toverrides\x18\x14 \x03(\v2\x11.flow.v1.OverrideR\toverrides\x12\x14\n" +
+	"\x05build\x18\x15 \x01(\tR\x05build\"j\n" +
 	"\bOverride\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +

@@ -29,6 +29,7 @@ var processorFields = []field{
 	{path: "requested_status", long: "requested-status", short: "rs", form: asChoice, choices: []string{"running", "paused", "stopped"},
 		usage: "what the processor shall be (default running)"},
 	{path: "processor.requirements", long: "requirements", short: "rq", form: asRequirements, usage: "requirements.txt file, or its path in the repository, in place of the one nearest to the module"},
+	{path: "processor.build", long: "build", usage: "shell command to run after a Node.js project is installed, such as 'npm run build'; none: ''"},
 	{path: "processor.secrets", long: "secret", form: asWords, usage: "secrets that its functions find in their environment, with commas between several: NAME, or VARIABLE=NAME; none: ''"},
 	{path: "processor.secret_files", long: "secret-file", form: asWords, usage: "secrets that its functions find as files, each with its path in a variable: NAME, or VARIABLE=NAME; none: ''"},
 	{path: "processor.apart", long: "apart", form: asBoolean, usage: "its functions and builds run as a user of their own, who reads none of the node's files (default: if its code is from somebody who may not do everything)"},

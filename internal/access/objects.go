@@ -133,7 +133,7 @@ func leadsTo(o *messages.Object, set func(field string) bool) (needs []Need) {
 const addPrivilege Right = "ADD_PRIVILEGE"
 
 // codeFields are the fields of a processor that say what runs.
-var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "python", "overrides",
+var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "build", "python", "overrides",
 	"container_image", "container_command", "container_version", "use_container"}
 
 // apart is the field of a processor that says whether its functions are kept from the node.

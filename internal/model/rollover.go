@@ -21,7 +21,16 @@ import (
 // codeOf is what a processor's fields ask for.
 func codeOf(p *messages.Processor) *messages.Code {
 	return &messages.Code{Gitrepo: p.Gitrepo, Commit: p.ResolvedCommit, Module: p.Module, Modulepath: p.Modulepath,
-		Requirements: p.Requirements, Python: p.Python, Restarted: p.Restarted, Overrides: p.Overrides}
+		Requirements: p.Requirements, Python: p.Python, Restarted: p.Restarted, Overrides: p.Overrides, Build: p.Build}
+}
+
+// KnowsBuild returns an error while the network can have nodes that would ignore a build command.
+func KnowsBuild(view kv.View, op, subject string) *messages.Error {
+	if level := FeatureLevel(view); level < messages.LevelBuild {
+		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, and --build needs level %d", level, messages.LevelBuild).
+			WithHint("flowcli upgrade check lists the nodes that are older")
+	}
+	return nil
 }
 
 // servingCode is what a processor runs.

@@ -183,6 +183,11 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 				return refusal
 			}
 		}
+		if slices.Contains(m.Fields, "processor.build") {
+			if refusal := KnowsBuild(c, op, o.Name); refusal != nil {
+				return refusal
+			}
+		}
 		forces := slices.Contains(m.Fields, "processor.force_min")
 		if forces {
 			if refusal := KnowsForcedMin(c, op, o.Name); refusal != nil {

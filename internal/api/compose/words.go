@@ -54,6 +54,7 @@ var sections = []section{
 		{name: "code", field: "processor.overrides", form: asOverrides, code: true},
 		{name: "mixins", field: "processor.overrides", form: asMixins, code: true},
 		{name: "requirements", field: "processor.requirements"},
+		{name: "build", field: "processor.build"},
 		{name: "python", field: "processor.python"},
 		{name: "secrets", field: "processor.secrets", form: asList},
 		{name: "secret_files", field: "processor.secret_files", form: asList},

@@ -21,10 +21,16 @@ func (o *Service) refuseLater(ctx context.Context, command proto.Message) error 
 	needs, secrets := laterFields(command)
 	placing := adds(command, func(p *messages.Processor) bool { return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != "" })
 	forces := adds(command, (*messages.Processor).GetForceMin)
-	if !needs && !secrets && !placing && !forces {
+	builds := adds(command, func(p *messages.Processor) bool { return p.GetBuild() != "" })
+	if !needs && !secrets && !placing && !forces && !builds {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if builds {
+			if refusal := model.KnowsBuild(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
 		if forces {
 			if refusal := model.KnowsForcedMin(view, "add processor", ""); refusal != nil {
 				return refusal

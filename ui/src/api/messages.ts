@@ -668,6 +668,7 @@ export interface Processor {
   privileges?: string[];
   secretFiles?: string[];
   forceMin?: boolean;
+  build?: string;
 }
 
 export interface Code {
@@ -679,6 +680,7 @@ export interface Code {
   python?: string;
   restarted?: string;
   overrides?: Override[];
+  build?: string;
 }
 
 export interface Override {
@@ -1598,6 +1600,7 @@ export interface ComposeChange {
   mark?: string;
   conflict?: boolean;
   reads?: boolean;
+  sameCommitAs?: string;
 }
 
 export interface ComposeValue {

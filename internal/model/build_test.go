@@ -1,0 +1,30 @@
+package model
+
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestBuildCommandIsCodeAndNeedsItsFeatureLevel(t *testing.T) {
+	w := atLevel(t, messages.LevelBuild-1)
+	node := nodeInfo("a", 2, 8)
+	node.FeatureLevel = messages.LevelBuild
+	w.do(&messages.NodeUp{Node: node})
+	w.do(processor("p", 4, "f"))
+	update := &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{"processor.build"},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Build: "npm run build"}}}}
+	w.refused(update, messages.Unavailable, "--build needs level")
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelBuild})
+	before := w.get(messages.Kind_KIND_PROCESSOR, "p").GetProcessor()
+	w.do(update)
+	after := w.get(messages.Kind_KIND_PROCESSOR, "p").GetProcessor()
+	if after.Restarted <= before.Restarted {
+		t.Error("a new build command did not restart the processor")
+	}
+	// The old code serves without the command until the new build has started.
+	codeOf(before).PutInto(after)
+	if after.Build != "" {
+		t.Errorf("the old code has the build command %q", after.Build)
+	}
+}
