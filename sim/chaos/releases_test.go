@@ -104,8 +104,8 @@ func (l *lab) inventory() map[string]any {
 		calls[r["id"].(string)] = []any{r["socket"], r["state"], r["result"]}
 	}
 	all := map[string]any{"calls": calls}
-	for kind := range strings.FieldsSeq("arguments dead gates nodes plugs processors queues schedules sockets tasks") {
-		var names []string
+	for kind := range strings.FieldsSeq("arguments dead gates nodes plugs processors queues roles schedules secrets sinks sockets tasks users") {
+		names := []string{}
 		for _, r := range rows(kind) {
 			names = append(names, fmt.Sprint(cmp.Or(r["name"], r["socket"], r["id"])))
 		}
@@ -121,6 +121,8 @@ func storeRelease(t *testing.T, dir string) {
 	var err error
 	l.repository, err = MakeRepository(t.Context(), "../../examples/processors", filepath.Join(l.w.Dir, "repository"))
 	succeeds(t, err)
+	// The data must outlive the default retention of seven days.
+	l.cli("update", "network", "-n", "flow", "--keep-age", "3650d", "--dead-age", "3650d")
 	l.cli("add", "queue", "-n", "q", "-t", "direct")
 	l.cli("add", "queue", "-n", "brief", "-t", "direct", "--message-ttl", "1ms")
 	l.processor("p")
