@@ -37,6 +37,7 @@ require (
 	github.com/xanzy/ssh-agent v0.3.3
 	go.etcd.io/bbolt v1.3.6
 	go.opentelemetry.io/proto/otlp v1.11.0
+	go.yaml.in/yaml/v3 v3.0.6
 	golang.org/x/crypto v0.56.0
 	golang.org/x/sync v0.22.0
 	golang.org/x/sys v0.47.0

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/yamlslip"
+	"github.com/elasticcode/flow/messages/yamldoc"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -33,14 +33,18 @@ func ReadFlow(path string) (*twin.Flow, error) {
 // ParseFlow reads what ReadFlow reads, from a text.
 func ParseFlow(text []byte) (*twin.Flow, error) {
 	var f twin.Flow
-	var all yaml.Node
-	err := yaml.Unmarshal(text, &all)
-	if err != nil {
-		return nil, fmt.Errorf("it is no YAML: %s", yamlslip.Reason(text, err))
+	all, err := yamldoc.Read(text)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("invalid YAML: %w", err)
+	case all == nil:
+		return nil, errors.New("the file is empty")
 	}
-	own, composed := text, isCompose(&all)
+	own, composed := text, isCompose(all)
 	if composed {
-		own, err = ownPart(&all)
+		own, err = ownPart(all)
+	} else {
+		err = yamldoc.CheckNumbers(all)
 	}
 	if err != nil {
 		return nil, err
@@ -63,7 +67,7 @@ func ParseFlow(text []byte) (*twin.Flow, error) {
 	err = f.Validate()
 	var wrong *twin.Mistake
 	if errors.As(err, &wrong) {
-		if line := lineOf(&all, wrong.Word); line > 0 {
+		if line := lineOf(all, wrong.Word); line > 0 {
 			err = fmt.Errorf("line %d: %w", line, err)
 		}
 	}

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/internal/api/compose"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/yamldoc"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -21,12 +22,15 @@ func isCompose(n *yaml.Node) bool {
 }
 
 // ownPart is the text of the sections that compose does not know.
-func ownPart(document *yaml.Node) ([]byte, error) {
+func ownPart(top *yaml.Node) ([]byte, error) {
 	own := &yaml.Node{Kind: yaml.MappingNode}
-	for pair := range slices.Chunk(document.Content[0].Content, 2) {
+	for pair := range slices.Chunk(top.Content, 2) {
 		if slices.Contains(ownSections, pair[0].Value) {
 			own.Content = append(own.Content, pair...)
 		}
+	}
+	if err := yamldoc.CheckNumbers(own); err != nil {
+		return nil, err
 	}
 	return yaml.Marshal(own)
 }

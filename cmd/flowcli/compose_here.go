@@ -7,21 +7,22 @@ import (
 	"strconv"
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/yamldoc"
 )
 
 // withRepositoriesHere puts addresses in the place of the paths in a document that count from its file, as
 // "gitrepo: ." does: nodes know no such directory. Lines stay where they are, since the network's refusals
 // name them. What cannot be read is left for the network to refuse.
 func withRepositoriesHere(ctx context.Context, file, text string) (string, error) {
-	var document yaml.Node
-	if yaml.Unmarshal([]byte(text), &document) != nil || len(document.Content) == 0 {
+	top, _ := yamldoc.Read([]byte(text))
+	if top == nil {
 		return text, nil
 	}
 	lines := strings.Split(text, "\n")
-	paths, addresses := pathsHere(document.Content[0]), map[string]string{}
+	paths, addresses := pathsHere(top), map[string]string{}
 	for _, path := range paths {
 		if addresses[path.Value] != "" {
 			continue

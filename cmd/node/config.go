@@ -9,10 +9,10 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/pflag"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages/nearest"
-	"github.com/elasticcode/flow/messages/yamlslip"
+	"github.com/elasticcode/flow/messages/yamldoc"
 )
 
 // settings are a node's flags with where each value comes from: the command line, else the
@@ -50,14 +50,13 @@ func (s settings) read(file string) error {
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
-	var document yaml.Node
-	if err := yaml.Unmarshal(text, &document); err != nil {
-		return fmt.Errorf("--config %s: it is no YAML: %s", file, yamlslip.Reason(text, err))
+	all, err := yamldoc.Read(text)
+	if err != nil {
+		return fmt.Errorf("--config %s: %w", file, err)
 	}
-	if len(document.Content) == 0 {
+	if all == nil {
 		return nil // empty, or comments alone
 	}
-	all := document.Content[0]
 	if all.Kind != yaml.MappingNode {
 		return fmt.Errorf("--config %s: it must have lines like port: 7460", file)
 	}

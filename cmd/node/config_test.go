@@ -49,7 +49,7 @@ func TestFileThatIsWrongIsTold(t *testing.T) {
 		"port: [1, 2]":          "port: it must be one value",
 		"just text":             "it must have lines like port: 7460",
 		"version: true":         `there is no setting "version"`,
-		"a: b: c":               "yaml: ",
+		"a: b: c":               "mapping values are not allowed",
 	} {
 		if _, err := configured(t, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q gives %v, want %s", text, err, want)

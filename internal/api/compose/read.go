@@ -4,15 +4,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/tree"
-	"github.com/elasticcode/flow/messages/yamlslip"
+	"github.com/elasticcode/flow/messages/yamldoc"
 )
 
 // MaxBytes bounds a document. What it makes must fit one entry of the log, which is less.
@@ -47,17 +45,15 @@ func parse(text string) (*yaml.Node, error) {
 		d.UseNumber()
 		return fromJSON(d)
 	}
-	var document yaml.Node
-	d := yaml.NewDecoder(strings.NewReader(text))
-	if err := d.Decode(&document); errors.Is(err, io.EOF) {
-		return nil, nil
-	} else if err != nil {
-		return nil, messages.Errorf(messages.Invalid, reading, "", "it is no YAML: %s", yamlslip.Reason([]byte(text), err))
+	top, err := yamldoc.Read([]byte(text))
+	var mistake *yamldoc.Error
+	switch {
+	case errors.As(err, &mistake):
+		return nil, messages.Errorf(messages.Invalid, reading, fmt.Sprintf("line %d", mistake.Line), "%s", mistake.Reason)
+	case err != nil:
+		return nil, messages.Errorf(messages.Invalid, reading, "", "it is no YAML: %v", err)
 	}
-	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, messages.Errorf(messages.Invalid, reading, "", "there is more than one document in it").WithHint("apply them one by one")
-	}
-	return document.Content[0], nil
+	return top, nil
 }
 
 // fromJSON reads the next value, with its numbers as they stand.
@@ -267,7 +263,7 @@ func (w word) written(n *yaml.Node) (string, error) {
 		}
 		return encodeJSON(texts), err
 	case w.form == asJSON && (n.Kind != yaml.ScalarNode || n.ShortTag() != "!!str" || !json.Valid([]byte(n.Value))):
-		text, err := tree.JSON(n)
+		text, err := yamldoc.JSON(n)
 		return string(text), err
 	}
 	return scalar(n, w.name)

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
+	"github.com/elasticcode/flow/messages/yamldoc"
 )
 
 // A workflow that is kept under a name is a processor without code, whose one function answers with it, and a socket
@@ -77,7 +78,7 @@ func (r *reader) workflow(place *yaml.Node, name string, n *yaml.Node) error {
 
 // treeText is the text that is kept of a tree: the one that `flowcli workflow save` makes.
 func treeText(name string, parts *yaml.Node) (string, error) {
-	text, err := tree.JSON(parts)
+	text, err := yamldoc.JSON(parts)
 	if err != nil {
 		return "", err
 	}
