@@ -1225,6 +1225,449 @@ func (x *SubmitBatchResponse) GetDropped() bool {
 	return false
 }
 
+type SendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*SendItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds for the whole request; 0: 30 s
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendRequest) Reset() {
+	*x = SendRequest{}
+	mi := &file_messages_api_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendRequest) ProtoMessage() {}
+
+func (x *SendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
+func (*SendRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *SendRequest) GetItems() []*SendItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SendRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+// SendItem has exactly one of run and batch. Their wait_full is ignored.
+type SendItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           *RunRequest            `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Batch         *SubmitBatchRequest    `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	Parent        string                 `protobuf:"bytes,3,opt,name=parent,proto3" json:"parent,omitempty"` // id of the call whose function sends this item; empty: the header Flow-Parent
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendItem) Reset() {
+	*x = SendItem{}
+	mi := &file_messages_api_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendItem) ProtoMessage() {}
+
+func (x *SendItem) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
+func (*SendItem) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SendItem) GetRun() *RunRequest {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *SendItem) GetBatch() *SubmitBatchRequest {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+func (x *SendItem) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+type SendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*SendResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // in the order of the items
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendResponse) Reset() {
+	*x = SendResponse{}
+	mi := &file_messages_api_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendResponse) ProtoMessage() {}
+
+func (x *SendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
+func (*SendResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *SendResponse) GetResults() []*SendResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// SendResult has an id, an error, or skipped. Any error skips the socket's later items, except the permanent rejection of a run.
+type SendResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                // of the call, or of a batch's first call
+	Duplicate     bool                   `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was already known
+	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`          // after UNAVAILABLE, NOT_LEADER or DEADLINE the outcome is unknown: resend with the same key
+	Skipped       bool                   `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`     // not attempted, because an earlier item failed or the timeout passed: resend it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendResult) Reset() {
+	*x = SendResult{}
+	mi := &file_messages_api_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendResult) ProtoMessage() {}
+
+func (x *SendResult) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
+func (*SendResult) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *SendResult) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SendResult) GetDuplicate() bool {
+	if x != nil {
+		return x.Duplicate
+	}
+	return false
+}
+
+func (x *SendResult) GetError() *ErrorInfo {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *SendResult) GetSkipped() bool {
+	if x != nil {
+		return x.Skipped
+	}
+	return false
+}
+
+type WaitRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*WaitItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds, at most 20 s; 0: 20 s
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitRequest) Reset() {
+	*x = WaitRequest{}
+	mi := &file_messages_api_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitRequest) ProtoMessage() {}
+
+func (x *WaitRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
+func (*WaitRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *WaitRequest) GetItems() []*WaitItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *WaitRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+// WaitItem is one call, or a range of a batch.
+type WaitItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`        // of the call, or of the range's first call
+	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"` // calls in the range; 0 or 1: a single call
+	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`  // bit i%8 of byte i/8 is set if the client does not wait for call i
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitItem) Reset() {
+	*x = WaitItem{}
+	mi := &file_messages_api_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitItem) ProtoMessage() {}
+
+func (x *WaitItem) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
+func (*WaitItem) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *WaitItem) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *WaitItem) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *WaitItem) GetKnown() []byte {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
+type WaitResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*WaitResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // only for items that have ended calls or an error, in any order
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitResponse) Reset() {
+	*x = WaitResponse{}
+	mi := &file_messages_api_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitResponse) ProtoMessage() {}
+
+func (x *WaitResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
+func (*WaitResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *WaitResponse) GetResults() []*WaitResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type WaitResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"`  // index in the request
+	Calls         []*CallInfo            `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"` // id, state, and result or error; a large result has only result_size, and Result returns it
+	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitResult) Reset() {
+	*x = WaitResult{}
+	mi := &file_messages_api_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitResult) ProtoMessage() {}
+
+func (x *WaitResult) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
+func (*WaitResult) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *WaitResult) GetItem() uint32 {
+	if x != nil {
+		return x.Item
+	}
+	return 0
+}
+
+func (x *WaitResult) GetCalls() []*CallInfo {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *WaitResult) GetError() *ErrorInfo {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
 type PublishRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`                             // name or id
@@ -1241,7 +1684,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1696,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1709,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{16}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -1337,7 +1780,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1792,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1805,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -1404,7 +1847,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1416,7 +1859,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1429,7 +1872,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -1458,7 +1901,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1913,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1926,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -1526,7 +1969,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1981,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1994,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -1600,7 +2043,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +2055,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +2068,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Gate) GetSocket() string {
@@ -1697,7 +2140,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1709,7 +2152,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1722,7 +2165,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -1770,7 +2213,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +2225,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +2238,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -1827,7 +2270,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +2282,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +2295,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -1899,7 +2342,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2354,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2367,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -1947,7 +2390,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +2402,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +2415,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -2020,7 +2463,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2475,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2488,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -2072,7 +2515,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2527,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2540,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -2123,7 +2566,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2578,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2591,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -2170,7 +2613,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2625,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2638,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -2272,7 +2715,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2727,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2740,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CallInfo) GetId() string {
@@ -2619,7 +3062,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +3074,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +3087,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -2674,7 +3117,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2686,7 +3129,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2699,7 +3142,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -2747,7 +3190,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +3202,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +3215,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -2803,7 +3246,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +3258,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +3271,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -2875,7 +3318,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +3330,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +3343,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -2920,7 +3363,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3375,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3388,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -2974,7 +3417,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3429,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2999,7 +3442,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -3039,7 +3482,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3494,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3507,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -3085,7 +3528,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3540,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3553,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -3138,7 +3581,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3593,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3606,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -3196,7 +3639,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3651,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3664,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -3244,7 +3687,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3699,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3712,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Redriven) GetId() string {
@@ -3309,7 +3752,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3321,7 +3764,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3334,7 +3777,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -3353,7 +3796,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3808,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3821,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -3411,7 +3854,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3866,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3879,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -3556,7 +3999,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +4011,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +4024,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Sight) GetOwner() string {
@@ -3619,7 +4062,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +4074,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +4087,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -3710,7 +4153,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3722,7 +4165,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3735,7 +4178,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -3828,7 +4271,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3840,7 +4283,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +4296,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -3900,7 +4343,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3912,7 +4355,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3925,7 +4368,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -3950,7 +4393,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4405,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4418,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -4038,7 +4481,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4050,7 +4493,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4063,7 +4506,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -4098,7 +4541,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4553,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4566,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -4166,7 +4609,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4621,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4634,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -4270,7 +4713,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4282,7 +4725,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4295,7 +4738,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -4345,7 +4788,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4357,7 +4800,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4370,7 +4813,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -4411,7 +4854,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4866,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4879,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -4466,7 +4909,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4921,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4934,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -4518,7 +4961,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4530,7 +4973,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4543,7 +4986,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -4570,7 +5013,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +5025,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +5038,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -4621,7 +5064,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +5076,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +5089,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -4681,7 +5124,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4693,7 +5136,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4706,7 +5149,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -4845,7 +5288,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4857,7 +5300,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4870,7 +5313,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -4975,7 +5418,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5430,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5443,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -5051,7 +5494,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5063,7 +5506,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5076,7 +5519,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -5218,7 +5661,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5230,7 +5673,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5243,7 +5686,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -5295,7 +5738,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5307,7 +5750,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5320,7 +5763,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -5366,7 +5809,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5378,7 +5821,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5391,7 +5834,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 type NetworkInfo struct {
@@ -5419,7 +5862,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5874,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5887,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -5572,7 +6015,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5584,7 +6027,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5597,7 +6040,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -5693,7 +6136,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5705,7 +6148,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5718,7 +6161,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -5755,7 +6198,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5767,7 +6210,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5780,7 +6223,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Explanation) GetId() string {
@@ -5900,7 +6343,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5912,7 +6355,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5925,7 +6368,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -5979,7 +6422,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5991,7 +6434,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6004,7 +6447,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Notice) GetChannel() string {
@@ -6115,7 +6558,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6127,7 +6570,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6140,7 +6583,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -6167,7 +6610,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6179,7 +6622,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6192,7 +6635,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -6219,7 +6662,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6231,7 +6674,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6244,7 +6687,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -6272,7 +6715,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6284,7 +6727,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6297,7 +6740,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -6335,7 +6778,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6790,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6803,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -6410,7 +6853,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6422,7 +6865,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6435,7 +6878,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -6470,7 +6913,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +6925,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +6938,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -6515,7 +6958,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6527,7 +6970,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6540,7 +6983,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -6566,7 +7009,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6578,7 +7021,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6591,7 +7034,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -6609,7 +7052,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6621,7 +7064,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6634,7 +7077,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 type ResumeRequest struct {
@@ -6645,7 +7088,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6657,7 +7100,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6670,7 +7113,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 type FinishUpgradeRequest struct {
@@ -6681,7 +7124,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6693,7 +7136,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6706,7 +7149,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 type LoginRequest struct {
@@ -6723,7 +7166,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6735,7 +7178,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6748,7 +7191,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -6806,7 +7249,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6818,7 +7261,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6831,7 +7274,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Credential) GetToken() string {
@@ -6870,7 +7313,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6882,7 +7325,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6895,7 +7338,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 type Identity struct {
@@ -6914,7 +7357,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6926,7 +7369,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6939,7 +7382,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Identity) GetUser() string {
@@ -7009,7 +7452,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7021,7 +7464,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7034,7 +7477,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -7069,7 +7512,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7081,7 +7524,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7094,7 +7537,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -7131,7 +7574,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7143,7 +7586,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7156,7 +7599,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -7204,7 +7647,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7216,7 +7659,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7229,7 +7672,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -7256,7 +7699,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7268,7 +7711,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7281,7 +7724,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -7306,7 +7749,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7318,7 +7761,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7331,7 +7774,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 type CheckClosingResponse struct {
@@ -7348,7 +7791,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7360,7 +7803,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7373,7 +7816,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -7431,7 +7874,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7443,7 +7886,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7456,7 +7899,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -7498,7 +7941,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7510,7 +7953,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7523,7 +7966,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -7554,7 +7997,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7566,7 +8009,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7579,7 +8022,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -7634,7 +8077,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7646,7 +8089,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7659,7 +8102,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -7684,7 +8127,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7696,7 +8139,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7709,7 +8152,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 type RotateResponse struct {
@@ -7722,7 +8165,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7734,7 +8177,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7747,7 +8190,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -7773,7 +8216,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7785,7 +8228,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7798,7 +8241,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -7818,7 +8261,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7830,7 +8273,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7843,7 +8286,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -7870,7 +8313,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7882,7 +8325,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7895,7 +8338,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -7921,7 +8364,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7933,7 +8376,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7946,7 +8389,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -7966,7 +8409,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7978,7 +8421,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7991,7 +8434,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -8017,7 +8460,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8029,7 +8472,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8042,7 +8485,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -8067,7 +8510,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8079,7 +8522,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8092,7 +8535,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -8159,7 +8602,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8171,7 +8614,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8184,7 +8627,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -8295,7 +8738,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8307,7 +8750,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8320,7 +8763,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -8351,7 +8794,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8363,7 +8806,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8376,7 +8819,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -8415,7 +8858,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8427,7 +8870,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8440,7 +8883,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 // NetworkRates compares the partitions' counters with what the answering node read when it was asked
@@ -8458,7 +8901,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8470,7 +8913,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8483,7 +8926,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -8537,7 +8980,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8549,7 +8992,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8562,7 +9005,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -8625,7 +9068,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8637,7 +9080,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8650,7 +9093,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -8685,7 +9128,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8697,7 +9140,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8710,7 +9153,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -8746,7 +9189,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8758,7 +9201,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8771,7 +9214,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -8813,7 +9256,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8825,7 +9268,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8838,7 +9281,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -8911,7 +9354,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8923,7 +9366,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8936,7 +9379,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -8997,7 +9440,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9009,7 +9452,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9022,7 +9465,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -9094,7 +9537,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9106,7 +9549,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9119,7 +9562,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -9153,7 +9596,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9165,7 +9608,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9178,7 +9621,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -9206,7 +9649,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9218,7 +9661,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9231,7 +9674,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -9263,7 +9706,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9275,7 +9718,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9288,7 +9731,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 type DescribeResponse struct {
@@ -9300,7 +9743,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9312,7 +9755,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9325,7 +9768,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -9346,7 +9789,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9358,7 +9801,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9371,7 +9814,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *TableInfo) GetName() string {
@@ -9407,7 +9850,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9419,7 +9862,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9432,7 +9875,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -9472,7 +9915,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9484,7 +9927,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9497,7 +9940,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -9518,7 +9961,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9530,7 +9973,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9543,7 +9986,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -9578,7 +10021,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9590,7 +10033,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9603,7 +10046,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -9644,7 +10087,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9656,7 +10099,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9669,7 +10112,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -9736,7 +10179,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9748,7 +10191,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9761,7 +10204,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 type ListFlowsResponse struct {
@@ -9774,7 +10217,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9786,7 +10229,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9799,7 +10242,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -9829,7 +10272,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9841,7 +10284,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9854,7 +10297,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -9902,7 +10345,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9914,7 +10357,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9927,7 +10370,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -9953,7 +10396,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9965,7 +10408,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9978,7 +10421,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -9997,7 +10440,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10009,7 +10452,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10022,7 +10465,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -10044,7 +10487,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10056,7 +10499,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10069,7 +10512,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Commit) GetHash() string {
@@ -10110,7 +10553,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10122,7 +10565,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10135,7 +10578,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -10161,7 +10604,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10173,7 +10616,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10186,7 +10629,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -10206,7 +10649,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10218,7 +10661,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10231,7 +10674,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -10260,7 +10703,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10272,7 +10715,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10285,7 +10728,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -10319,7 +10762,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10331,7 +10774,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10344,7 +10787,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -10364,7 +10807,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10376,7 +10819,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10389,7 +10832,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -10519,7 +10962,36 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"\xe2\x01\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\"P\n" +
+	"\vSendRequest\x12'\n" +
+	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.SendItemR\x05items\x12\x18\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"|\n" +
+	"\bSendItem\x12%\n" +
+	"\x03run\x18\x01 \x01(\v2\x13.flow.v1.RunRequestR\x03run\x121\n" +
+	"\x05batch\x18\x02 \x01(\v2\x1b.flow.v1.SubmitBatchRequestR\x05batch\x12\x16\n" +
+	"\x06parent\x18\x03 \x01(\tR\x06parent\"=\n" +
+	"\fSendResponse\x12-\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"~\n" +
+	"\n" +
+	"SendResult\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
+	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12(\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12\x18\n" +
+	"\askipped\x18\x04 \x01(\bR\askipped\"P\n" +
+	"\vWaitRequest\x12'\n" +
+	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.WaitItemR\x05items\x12\x18\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"F\n" +
+	"\bWaitItem\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
+	"\x05known\x18\x03 \x01(\fR\x05known\"=\n" +
+	"\fWaitResponse\x12-\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.WaitResultR\aresults\"s\n" +
+	"\n" +
+	"WaitResult\x12\x12\n" +
+	"\x04item\x18\x01 \x01(\rR\x04item\x12'\n" +
+	"\x05calls\x18\x02 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12(\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xe2\x01\n" +
 	"\x0ePublishRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1f\n" +
 	"\vrouting_key\x18\x02 \x01(\tR\n" +
@@ -11258,11 +11730,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05views\x18\x01 \x03(\v2\x12.flow.v1.ViewPlaceR\x05views\"?\n" +
 	"\tViewPlace\x12\x12\n" +
 	"\x04view\x18\x01 \x01(\tR\x04view\x12\x1e\n" +
-	"\x02at\x18\x02 \x01(\v2\x0e.flow.v1.PointR\x02at2\x8f\v\n" +
+	"\x02at\x18\x02 \x01(\v2\x0e.flow.v1.PointR\x02at2\xf9\v\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
-	"\vSubmitBatch\x12\x1b.flow.v1.SubmitBatchRequest\x1a\x1c.flow.v1.SubmitBatchResponse\x12<\n" +
+	"\vSubmitBatch\x12\x1b.flow.v1.SubmitBatchRequest\x1a\x1c.flow.v1.SubmitBatchResponse\x123\n" +
+	"\x04Send\x12\x14.flow.v1.SendRequest\x1a\x15.flow.v1.SendResponse\x123\n" +
+	"\x04Wait\x12\x14.flow.v1.WaitRequest\x1a\x15.flow.v1.WaitResponse\x12<\n" +
 	"\aPublish\x12\x17.flow.v1.PublishRequest\x1a\x18.flow.v1.PublishResponse\x12=\n" +
 	"\x06Stream\x12\x16.flow.v1.StreamRequest\x1a\x17.flow.v1.StreamResponse(\x010\x01\x123\n" +
 	"\x06Result\x12\x16.flow.v1.ResultRequest\x1a\x11.flow.v1.CallInfo\x12<\n" +
@@ -11354,7 +11828,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 152)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 160)
 var file_messages_api_proto_goTypes = []any{
 	(*GetWorkflowRequest)(nil),     // 0: flow.v1.GetWorkflowRequest
 	(*WorkflowInfo)(nil),           // 1: flow.v1.WorkflowInfo
@@ -11372,402 +11846,423 @@ var file_messages_api_proto_goTypes = []any{
 	(*SubmitResponse)(nil),         // 13: flow.v1.SubmitResponse
 	(*SubmitBatchRequest)(nil),     // 14: flow.v1.SubmitBatchRequest
 	(*SubmitBatchResponse)(nil),    // 15: flow.v1.SubmitBatchResponse
-	(*PublishRequest)(nil),         // 16: flow.v1.PublishRequest
-	(*PublishResponse)(nil),        // 17: flow.v1.PublishResponse
-	(*PublishedCall)(nil),          // 18: flow.v1.PublishedCall
-	(*StreamRequest)(nil),          // 19: flow.v1.StreamRequest
-	(*StreamResponse)(nil),         // 20: flow.v1.StreamResponse
-	(*Gate)(nil),                   // 21: flow.v1.Gate
-	(*GateInput)(nil),              // 22: flow.v1.GateInput
-	(*ResultRequest)(nil),          // 23: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),         // 24: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),        // 25: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),         // 26: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),      // 27: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),     // 28: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),    // 29: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),          // 30: flow.v1.CancelledCall
-	(*CallInfo)(nil),               // 31: flow.v1.CallInfo
-	(*Progress)(nil),               // 32: flow.v1.Progress
-	(*ListDeadRequest)(nil),        // 33: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),       // 34: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),               // 35: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),         // 36: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),        // 37: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),       // 38: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),      // 39: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),            // 40: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),     // 41: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),    // 42: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),               // 43: flow.v1.Redriven
-	(*DropDeadRequest)(nil),        // 44: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),       // 45: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),       // 46: flow.v1.ListCallsRequest
-	(*Sight)(nil),                  // 47: flow.v1.Sight
-	(*ListCallsResponse)(nil),      // 48: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),       // 49: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),      // 50: flow.v1.FindCallsResponse
-	(*CreateRequest)(nil),          // 51: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),          // 52: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),          // 53: flow.v1.DeleteRequest
-	(*GetRequest)(nil),             // 54: flow.v1.GetRequest
-	(*ObjectResponse)(nil),         // 55: flow.v1.ObjectResponse
-	(*ListRequest)(nil),            // 56: flow.v1.ListRequest
-	(*ListResponse)(nil),           // 57: flow.v1.ListResponse
-	(*ControlRequest)(nil),         // 58: flow.v1.ControlRequest
-	(*InspectRequest)(nil),         // 59: flow.v1.InspectRequest
-	(*InspectResponse)(nil),        // 60: flow.v1.InspectResponse
-	(*ListSchedulesRequest)(nil),   // 61: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),  // 62: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),           // 63: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),        // 64: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),       // 65: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),             // 66: flow.v1.FlowSocket
-	(*SocketFigures)(nil),          // 67: flow.v1.SocketFigures
-	(*FlowPlug)(nil),               // 68: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),      // 69: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),            // 70: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),              // 71: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),         // 72: flow.v1.ExplainRequest
-	(*Explanation)(nil),            // 73: flow.v1.Explanation
-	(*ListenRequest)(nil),          // 74: flow.v1.ListenRequest
-	(*Notice)(nil),                 // 75: flow.v1.Notice
-	(*LogsRequest)(nil),            // 76: flow.v1.LogsRequest
-	(*LogsResponse)(nil),           // 77: flow.v1.LogsResponse
-	(*AttemptLog)(nil),             // 78: flow.v1.AttemptLog
-	(*FollowRequest)(nil),          // 79: flow.v1.FollowRequest
-	(*LogPiece)(nil),               // 80: flow.v1.LogPiece
-	(*LogPlace)(nil),               // 81: flow.v1.LogPlace
-	(*BackupRequest)(nil),          // 82: flow.v1.BackupRequest
-	(*BackupPiece)(nil),            // 83: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),      // 84: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),           // 85: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),          // 86: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),   // 87: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),           // 88: flow.v1.LoginRequest
-	(*Credential)(nil),             // 89: flow.v1.Credential
-	(*WhoAmIRequest)(nil),          // 90: flow.v1.WhoAmIRequest
-	(*Identity)(nil),               // 91: flow.v1.Identity
-	(*CanRequest)(nil),             // 92: flow.v1.CanRequest
-	(*CanResponse)(nil),            // 93: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),        // 94: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),    // 95: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),   // 96: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),    // 97: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),   // 98: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                // 99: flow.v1.Visitor
-	(*ClosingNote)(nil),            // 100: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),       // 101: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),      // 102: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),          // 103: flow.v1.RotateRequest
-	(*RotateResponse)(nil),         // 104: flow.v1.RotateResponse
-	(*InviteRequest)(nil),          // 105: flow.v1.InviteRequest
-	(*Invitation)(nil),             // 106: flow.v1.Invitation
-	(*JoinRequest)(nil),            // 107: flow.v1.JoinRequest
-	(*JoinResponse)(nil),           // 108: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),       // 109: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),      // 110: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),              // 111: flow.v1.NodeSlots
-	(*SlotInfo)(nil),               // 112: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),      // 113: flow.v1.GetHistoryRequest
-	(*History)(nil),                // 114: flow.v1.History
-	(*GetRatesRequest)(nil),        // 115: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),           // 116: flow.v1.NetworkRates
-	(*Minute)(nil),                 // 117: flow.v1.Minute
-	(*ExportRequest)(nil),          // 118: flow.v1.ExportRequest
-	(*ExportResponse)(nil),         // 119: flow.v1.ExportResponse
-	(*Seen)(nil),                   // 120: flow.v1.Seen
-	(*ComposeRequest)(nil),         // 121: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),            // 122: flow.v1.ComposePlan
-	(*ComposeChange)(nil),          // 123: flow.v1.ComposeChange
-	(*ComposeValue)(nil),           // 124: flow.v1.ComposeValue
-	(*SelectRequest)(nil),          // 125: flow.v1.SelectRequest
-	(*SelectResponse)(nil),         // 126: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),        // 127: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),       // 128: flow.v1.DescribeResponse
-	(*TableInfo)(nil),              // 129: flow.v1.TableInfo
-	(*ColumnInfo)(nil),             // 130: flow.v1.ColumnInfo
-	(*Rates)(nil),                  // 131: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),   // 132: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),            // 133: flow.v1.DeadSummary
-	(*DeadGroup)(nil),              // 134: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),       // 135: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),      // 136: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),          // 137: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),           // 138: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),     // 139: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),    // 140: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                 // 141: flow.v1.Commit
-	(*ListVersionsRequest)(nil),    // 142: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),   // 143: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil), // 144: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),           // 145: flow.v1.FunctionText
-	(*ViewPlaces)(nil),             // 146: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),              // 147: flow.v1.ViewPlace
-	nil,                            // 148: flow.v1.PartInfo.CountsEntry
-	nil,                            // 149: flow.v1.RunRequest.NamedEntry
-	nil,                            // 150: flow.v1.PatchDeadRequest.SetEntry
-	nil,                            // 151: flow.v1.Rates.SocketsEntry
-	(*ErrorInfo)(nil),              // 152: flow.v1.ErrorInfo
-	(*Arrival)(nil),                // 153: flow.v1.Arrival
-	(*Failure)(nil),                // 154: flow.v1.Failure
-	(*Event)(nil),                  // 155: flow.v1.Event
-	(*Arguments)(nil),              // 156: flow.v1.Arguments
-	(*Awaited)(nil),                // 157: flow.v1.Awaited
-	(*Object)(nil),                 // 158: flow.v1.Object
-	(Kind)(0),                      // 159: flow.v1.Kind
-	(*Processor)(nil),              // 160: flow.v1.Processor
-	(*Function)(nil),               // 161: flow.v1.Function
-	(*Point)(nil),                  // 162: flow.v1.Point
-	(*SinkProgress)(nil),           // 163: flow.v1.SinkProgress
-	(*Audited)(nil),                // 164: flow.v1.Audited
-	(*SocketPlace)(nil),            // 165: flow.v1.SocketPlace
+	(*SendRequest)(nil),            // 16: flow.v1.SendRequest
+	(*SendItem)(nil),               // 17: flow.v1.SendItem
+	(*SendResponse)(nil),           // 18: flow.v1.SendResponse
+	(*SendResult)(nil),             // 19: flow.v1.SendResult
+	(*WaitRequest)(nil),            // 20: flow.v1.WaitRequest
+	(*WaitItem)(nil),               // 21: flow.v1.WaitItem
+	(*WaitResponse)(nil),           // 22: flow.v1.WaitResponse
+	(*WaitResult)(nil),             // 23: flow.v1.WaitResult
+	(*PublishRequest)(nil),         // 24: flow.v1.PublishRequest
+	(*PublishResponse)(nil),        // 25: flow.v1.PublishResponse
+	(*PublishedCall)(nil),          // 26: flow.v1.PublishedCall
+	(*StreamRequest)(nil),          // 27: flow.v1.StreamRequest
+	(*StreamResponse)(nil),         // 28: flow.v1.StreamResponse
+	(*Gate)(nil),                   // 29: flow.v1.Gate
+	(*GateInput)(nil),              // 30: flow.v1.GateInput
+	(*ResultRequest)(nil),          // 31: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),         // 32: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),        // 33: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),         // 34: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),      // 35: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),     // 36: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),    // 37: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),          // 38: flow.v1.CancelledCall
+	(*CallInfo)(nil),               // 39: flow.v1.CallInfo
+	(*Progress)(nil),               // 40: flow.v1.Progress
+	(*ListDeadRequest)(nil),        // 41: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),       // 42: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),               // 43: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),         // 44: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),        // 45: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),       // 46: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),      // 47: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),            // 48: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),     // 49: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),    // 50: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),               // 51: flow.v1.Redriven
+	(*DropDeadRequest)(nil),        // 52: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),       // 53: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),       // 54: flow.v1.ListCallsRequest
+	(*Sight)(nil),                  // 55: flow.v1.Sight
+	(*ListCallsResponse)(nil),      // 56: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),       // 57: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),      // 58: flow.v1.FindCallsResponse
+	(*CreateRequest)(nil),          // 59: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),          // 60: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),          // 61: flow.v1.DeleteRequest
+	(*GetRequest)(nil),             // 62: flow.v1.GetRequest
+	(*ObjectResponse)(nil),         // 63: flow.v1.ObjectResponse
+	(*ListRequest)(nil),            // 64: flow.v1.ListRequest
+	(*ListResponse)(nil),           // 65: flow.v1.ListResponse
+	(*ControlRequest)(nil),         // 66: flow.v1.ControlRequest
+	(*InspectRequest)(nil),         // 67: flow.v1.InspectRequest
+	(*InspectResponse)(nil),        // 68: flow.v1.InspectResponse
+	(*ListSchedulesRequest)(nil),   // 69: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),  // 70: flow.v1.ListSchedulesResponse
+	(*ScheduleInfo)(nil),           // 71: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),        // 72: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),       // 73: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),             // 74: flow.v1.FlowSocket
+	(*SocketFigures)(nil),          // 75: flow.v1.SocketFigures
+	(*FlowPlug)(nil),               // 76: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),      // 77: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),            // 78: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),              // 79: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),         // 80: flow.v1.ExplainRequest
+	(*Explanation)(nil),            // 81: flow.v1.Explanation
+	(*ListenRequest)(nil),          // 82: flow.v1.ListenRequest
+	(*Notice)(nil),                 // 83: flow.v1.Notice
+	(*LogsRequest)(nil),            // 84: flow.v1.LogsRequest
+	(*LogsResponse)(nil),           // 85: flow.v1.LogsResponse
+	(*AttemptLog)(nil),             // 86: flow.v1.AttemptLog
+	(*FollowRequest)(nil),          // 87: flow.v1.FollowRequest
+	(*LogPiece)(nil),               // 88: flow.v1.LogPiece
+	(*LogPlace)(nil),               // 89: flow.v1.LogPlace
+	(*BackupRequest)(nil),          // 90: flow.v1.BackupRequest
+	(*BackupPiece)(nil),            // 91: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),      // 92: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),           // 93: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),          // 94: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),   // 95: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),           // 96: flow.v1.LoginRequest
+	(*Credential)(nil),             // 97: flow.v1.Credential
+	(*WhoAmIRequest)(nil),          // 98: flow.v1.WhoAmIRequest
+	(*Identity)(nil),               // 99: flow.v1.Identity
+	(*CanRequest)(nil),             // 100: flow.v1.CanRequest
+	(*CanResponse)(nil),            // 101: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),        // 102: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),    // 103: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),   // 104: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),    // 105: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),   // 106: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                // 107: flow.v1.Visitor
+	(*ClosingNote)(nil),            // 108: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),       // 109: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),      // 110: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),          // 111: flow.v1.RotateRequest
+	(*RotateResponse)(nil),         // 112: flow.v1.RotateResponse
+	(*InviteRequest)(nil),          // 113: flow.v1.InviteRequest
+	(*Invitation)(nil),             // 114: flow.v1.Invitation
+	(*JoinRequest)(nil),            // 115: flow.v1.JoinRequest
+	(*JoinResponse)(nil),           // 116: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),       // 117: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),      // 118: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),              // 119: flow.v1.NodeSlots
+	(*SlotInfo)(nil),               // 120: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),      // 121: flow.v1.GetHistoryRequest
+	(*History)(nil),                // 122: flow.v1.History
+	(*GetRatesRequest)(nil),        // 123: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),           // 124: flow.v1.NetworkRates
+	(*Minute)(nil),                 // 125: flow.v1.Minute
+	(*ExportRequest)(nil),          // 126: flow.v1.ExportRequest
+	(*ExportResponse)(nil),         // 127: flow.v1.ExportResponse
+	(*Seen)(nil),                   // 128: flow.v1.Seen
+	(*ComposeRequest)(nil),         // 129: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),            // 130: flow.v1.ComposePlan
+	(*ComposeChange)(nil),          // 131: flow.v1.ComposeChange
+	(*ComposeValue)(nil),           // 132: flow.v1.ComposeValue
+	(*SelectRequest)(nil),          // 133: flow.v1.SelectRequest
+	(*SelectResponse)(nil),         // 134: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),        // 135: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),       // 136: flow.v1.DescribeResponse
+	(*TableInfo)(nil),              // 137: flow.v1.TableInfo
+	(*ColumnInfo)(nil),             // 138: flow.v1.ColumnInfo
+	(*Rates)(nil),                  // 139: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),   // 140: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),            // 141: flow.v1.DeadSummary
+	(*DeadGroup)(nil),              // 142: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),       // 143: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),      // 144: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),          // 145: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),           // 146: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),     // 147: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),    // 148: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                 // 149: flow.v1.Commit
+	(*ListVersionsRequest)(nil),    // 150: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),   // 151: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil), // 152: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),           // 153: flow.v1.FunctionText
+	(*ViewPlaces)(nil),             // 154: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),              // 155: flow.v1.ViewPlace
+	nil,                            // 156: flow.v1.PartInfo.CountsEntry
+	nil,                            // 157: flow.v1.RunRequest.NamedEntry
+	nil,                            // 158: flow.v1.PatchDeadRequest.SetEntry
+	nil,                            // 159: flow.v1.Rates.SocketsEntry
+	(*ErrorInfo)(nil),              // 160: flow.v1.ErrorInfo
+	(*Arrival)(nil),                // 161: flow.v1.Arrival
+	(*Failure)(nil),                // 162: flow.v1.Failure
+	(*Event)(nil),                  // 163: flow.v1.Event
+	(*Arguments)(nil),              // 164: flow.v1.Arguments
+	(*Awaited)(nil),                // 165: flow.v1.Awaited
+	(*Object)(nil),                 // 166: flow.v1.Object
+	(Kind)(0),                      // 167: flow.v1.Kind
+	(*Processor)(nil),              // 168: flow.v1.Processor
+	(*Function)(nil),               // 169: flow.v1.Function
+	(*Point)(nil),                  // 170: flow.v1.Point
+	(*SinkProgress)(nil),           // 171: flow.v1.SinkProgress
+	(*Audited)(nil),                // 172: flow.v1.Audited
+	(*SocketPlace)(nil),            // 173: flow.v1.SocketPlace
 }
 var file_messages_api_proto_depIdxs = []int32{
-	31,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	39,  // 0: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	2,   // 1: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	2,   // 2: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	148, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	156, // 3: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	7,   // 4: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	149, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	157, // 5: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
 	11,  // 6: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
 	11,  // 7: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	18,  // 8: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	11,  // 9: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	12,  // 10: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	19,  // 11: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	31,  // 12: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	152, // 13: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	20,  // 14: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	22,  // 15: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	153, // 16: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	31,  // 17: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	11,  // 18: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	30,  // 19: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	152, // 20: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	154, // 21: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	155, // 22: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	156, // 23: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	11,  // 24: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	157, // 25: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	32,  // 26: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	35,  // 27: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	31,  // 28: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	150, // 29: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	40,  // 30: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	152, // 31: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	43,  // 32: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	152, // 33: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	11,  // 34: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	47,  // 35: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	31,  // 36: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	11,  // 37: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	31,  // 38: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	158, // 39: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	159, // 40: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	158, // 41: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	159, // 42: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	159, // 43: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	11,  // 44: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	158, // 45: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	11,  // 46: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	158, // 47: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	158, // 48: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	21,  // 49: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	159, // 50: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	11,  // 51: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	158, // 52: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	11,  // 53: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	160, // 54: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	161, // 55: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	63,  // 56: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	66,  // 57: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	68,  // 58: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	67,  // 59: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	73,  // 60: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	22,  // 61: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	162, // 62: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	158, // 63: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	71,  // 64: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	163, // 65: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	31,  // 66: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	78,  // 67: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	81,  // 68: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	81,  // 69: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	31,  // 70: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	11,  // 71: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	99,  // 72: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	100, // 73: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	100, // 74: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	159, // 75: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	164, // 76: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	111, // 77: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	112, // 78: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	117, // 79: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	131, // 80: flow.v1.History.rates:type_name -> flow.v1.Rates
-	120, // 81: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	11,  // 82: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	159, // 83: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	120, // 84: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	123, // 85: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	11,  // 86: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	159, // 87: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	124, // 88: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	129, // 89: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	130, // 90: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	151, // 91: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	134, // 92: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	137, // 93: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	165, // 94: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	141, // 95: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	145, // 96: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	147, // 97: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	162, // 98: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	12,  // 99: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	12,  // 100: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	14,  // 101: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	16,  // 102: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	19,  // 103: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	23,  // 104: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	24,  // 105: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	26,  // 106: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	46,  // 107: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	49,  // 108: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	27,  // 109: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	28,  // 110: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	33,  // 111: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	132, // 112: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	36,  // 113: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	37,  // 114: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	38,  // 115: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	41,  // 116: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	44,  // 117: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	72,  // 118: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	74,  // 119: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	76,  // 120: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	79,  // 121: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	51,  // 122: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	52,  // 123: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	53,  // 124: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	54,  // 125: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	56,  // 126: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	54,  // 127: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	58,  // 128: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	59,  // 129: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	61,  // 130: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	64,  // 131: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	69,  // 132: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	109, // 133: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	113, // 134: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	115, // 135: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	135, // 136: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	138, // 137: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	139, // 138: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	142, // 139: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	144, // 140: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	82,  // 141: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	84,  // 142: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	85,  // 143: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	86,  // 144: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	87,  // 145: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	88,  // 146: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	90,  // 147: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	92,  // 148: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	94,  // 149: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	95,  // 150: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	105, // 151: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	107, // 152: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	101, // 153: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	103, // 154: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	97,  // 155: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	8,   // 156: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	9,   // 157: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	9,   // 158: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	10,  // 159: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	3,   // 160: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	0,   // 161: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	12,  // 162: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	5,   // 163: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	125, // 164: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	127, // 165: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	118, // 166: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	121, // 167: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	121, // 168: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	31,  // 169: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	13,  // 170: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	15,  // 171: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	17,  // 172: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	20,  // 173: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	31,  // 174: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	25,  // 175: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	31,  // 176: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	48,  // 177: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	50,  // 178: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	31,  // 179: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	29,  // 180: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	34,  // 181: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	133, // 182: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	35,  // 183: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	35,  // 184: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	39,  // 185: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	42,  // 186: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	45,  // 187: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	73,  // 188: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	75,  // 189: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	77,  // 190: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	80,  // 191: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	55,  // 192: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	55,  // 193: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	55,  // 194: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	55,  // 195: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	57,  // 196: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	55,  // 197: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	55,  // 198: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	60,  // 199: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	62,  // 200: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	65,  // 201: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	70,  // 202: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	110, // 203: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	114, // 204: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	116, // 205: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	136, // 206: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	55,  // 207: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	140, // 208: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	143, // 209: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	63,  // 210: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	83,  // 211: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	55,  // 212: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	55,  // 213: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	55,  // 214: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	55,  // 215: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	89,  // 216: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	91,  // 217: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	93,  // 218: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	89,  // 219: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	96,  // 220: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	106, // 221: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	108, // 222: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	102, // 223: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	104, // 224: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	98,  // 225: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	13,  // 226: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	31,  // 227: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	31,  // 228: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	31,  // 229: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	4,   // 230: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	1,   // 231: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	1,   // 232: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	6,   // 233: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	126, // 234: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	128, // 235: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	119, // 236: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	122, // 237: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	122, // 238: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	169, // [169:239] is the sub-list for method output_type
-	99,  // [99:169] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	17,  // 8: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	12,  // 9: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	14,  // 10: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	19,  // 11: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	160, // 12: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	21,  // 13: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	23,  // 14: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	39,  // 15: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	160, // 16: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	26,  // 17: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	11,  // 18: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	12,  // 19: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	27,  // 20: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	39,  // 21: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	160, // 22: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	28,  // 23: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	30,  // 24: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	161, // 25: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	39,  // 26: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	11,  // 27: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	38,  // 28: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	160, // 29: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	162, // 30: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	163, // 31: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	164, // 32: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	11,  // 33: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	165, // 34: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	40,  // 35: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	43,  // 36: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	39,  // 37: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	158, // 38: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	48,  // 39: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	160, // 40: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	51,  // 41: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	160, // 42: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	11,  // 43: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	55,  // 44: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	39,  // 45: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	11,  // 46: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	39,  // 47: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	166, // 48: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	167, // 49: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	166, // 50: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	167, // 51: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	167, // 52: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	11,  // 53: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	166, // 54: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	11,  // 55: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	166, // 56: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	166, // 57: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	29,  // 58: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	167, // 59: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	11,  // 60: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	166, // 61: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	11,  // 62: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	168, // 63: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	169, // 64: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	71,  // 65: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	74,  // 66: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	76,  // 67: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	75,  // 68: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	81,  // 69: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	30,  // 70: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	170, // 71: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	166, // 72: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	79,  // 73: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	171, // 74: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	39,  // 75: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	86,  // 76: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	89,  // 77: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	89,  // 78: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	39,  // 79: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	11,  // 80: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	107, // 81: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	108, // 82: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	108, // 83: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	167, // 84: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	172, // 85: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	119, // 86: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	120, // 87: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	125, // 88: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	139, // 89: flow.v1.History.rates:type_name -> flow.v1.Rates
+	128, // 90: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	11,  // 91: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	167, // 92: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	128, // 93: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	131, // 94: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	11,  // 95: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	167, // 96: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	132, // 97: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	137, // 98: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	138, // 99: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	159, // 100: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	142, // 101: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	145, // 102: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	173, // 103: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	149, // 104: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	153, // 105: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	155, // 106: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	170, // 107: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	12,  // 108: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	12,  // 109: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	14,  // 110: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	16,  // 111: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	20,  // 112: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	24,  // 113: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	27,  // 114: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	31,  // 115: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	32,  // 116: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	34,  // 117: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	54,  // 118: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	57,  // 119: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	35,  // 120: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	36,  // 121: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	41,  // 122: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	140, // 123: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	44,  // 124: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	45,  // 125: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	46,  // 126: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	49,  // 127: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	52,  // 128: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	80,  // 129: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	82,  // 130: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	84,  // 131: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	87,  // 132: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	59,  // 133: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	60,  // 134: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	61,  // 135: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	62,  // 136: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	64,  // 137: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	62,  // 138: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	66,  // 139: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	67,  // 140: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	69,  // 141: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	72,  // 142: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	77,  // 143: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	117, // 144: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	121, // 145: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	123, // 146: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	143, // 147: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	146, // 148: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	147, // 149: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	150, // 150: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	152, // 151: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	90,  // 152: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	92,  // 153: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	93,  // 154: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	94,  // 155: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	95,  // 156: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	96,  // 157: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	98,  // 158: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	100, // 159: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	102, // 160: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	103, // 161: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	113, // 162: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	115, // 163: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	109, // 164: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	111, // 165: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	105, // 166: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	8,   // 167: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	9,   // 168: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	9,   // 169: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	10,  // 170: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	3,   // 171: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	0,   // 172: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	12,  // 173: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	5,   // 174: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	133, // 175: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	135, // 176: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	126, // 177: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	129, // 178: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	129, // 179: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	39,  // 180: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	13,  // 181: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	15,  // 182: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	18,  // 183: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	22,  // 184: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	25,  // 185: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	28,  // 186: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	39,  // 187: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	33,  // 188: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	39,  // 189: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	56,  // 190: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	58,  // 191: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	39,  // 192: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	37,  // 193: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	42,  // 194: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	141, // 195: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	43,  // 196: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	43,  // 197: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	47,  // 198: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	50,  // 199: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	53,  // 200: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	81,  // 201: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	83,  // 202: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	85,  // 203: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	88,  // 204: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	63,  // 205: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	63,  // 206: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	63,  // 207: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	63,  // 208: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	65,  // 209: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	63,  // 210: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	63,  // 211: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	68,  // 212: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	70,  // 213: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	73,  // 214: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	78,  // 215: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	118, // 216: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	122, // 217: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	124, // 218: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	144, // 219: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	63,  // 220: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	148, // 221: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	151, // 222: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	71,  // 223: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	91,  // 224: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	63,  // 225: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	63,  // 226: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	63,  // 227: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	63,  // 228: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	97,  // 229: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	99,  // 230: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	101, // 231: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	97,  // 232: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	104, // 233: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	114, // 234: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	116, // 235: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	110, // 236: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	112, // 237: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	106, // 238: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	13,  // 239: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	39,  // 240: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	39,  // 241: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	39,  // 242: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	4,   // 243: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	1,   // 244: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	1,   // 245: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	6,   // 246: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	134, // 247: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	136, // 248: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	127, // 249: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	130, // 250: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	130, // 251: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	180, // [180:252] is the sub-list for method output_type
+	108, // [108:180] is the sub-list for method input_type
+	108, // [108:108] is the sub-list for extension type_name
+	108, // [108:108] is the sub-list for extension extendee
+	0,   // [0:108] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -11780,18 +12275,18 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[8].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[10].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[12].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[31].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[52].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[66].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[116].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[24].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[39].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[60].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[74].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[124].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   152,
+			NumMessages:   160,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

@@ -213,6 +213,15 @@ func appendFailure(b []byte, m *Failure) []byte {
 	if m.Attempt != 0 {
 		b = wire.Number(b, 11, m.Attempt)
 	}
+	if len(m.Attributes) > 0 {
+		b = wire.Element(b, 12, m.Attributes)
+	}
+	if m.Cause != nil {
+		b = appendIn(b, 13, m.Cause, appendFailure)
+	}
+	for _, e := range m.Members {
+		b = appendIn(b, 14, e, appendFailure)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -220,8 +229,14 @@ func validFailure(m *Failure) bool {
 	if m == nil {
 		return true
 	}
+	for _, e := range m.Members {
+		if !validFailure(e) {
+			return false
+		}
+	}
 	return wire.Valid(m.Bases...) &&
-		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall(), m.GetArgs(), m.GetNode(), m.GetCommit())
+		(m.Cause == nil || validFailure(m.Cause)) &&
+		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall(), m.GetArgs(), m.GetNode(), m.GetCommit(), m.GetAttributes())
 }
 
 func appendCompleteBatch(b []byte, m *CompleteBatch) []byte {

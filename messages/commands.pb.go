@@ -518,6 +518,9 @@ type Failure struct {
 	Node          string                 `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`                                // of a workflow: where the call ran that failed
 	Commit        string                 `protobuf:"bytes,10,opt,name=commit,proto3" json:"commit,omitempty"`                           // of a workflow: the code that this call ran
 	Attempt       uint32                 `protobuf:"varint,11,opt,name=attempt,proto3" json:"attempt,omitempty"`                        // of a workflow: this call's last attempt
+	Attributes    string                 `protobuf:"bytes,12,opt,name=attributes,proto3" json:"attributes,omitempty"`                   // of an exception: its public scalar attributes as a JSON object, at most 4 KiB
+	Cause         *Failure               `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`                             // of an exception: the exception that caused it, without a traceback
+	Members       []*Failure             `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`                         // of an exception group: its members, without tracebacks; a large group keeps at least one of each type
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -627,6 +630,27 @@ func (x *Failure) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *Failure) GetAttributes() string {
+	if x != nil {
+		return x.Attributes
+	}
+	return ""
+}
+
+func (x *Failure) GetCause() *Failure {
+	if x != nil {
+		return x.Cause
+	}
+	return nil
+}
+
+func (x *Failure) GetMembers() []*Failure {
+	if x != nil {
+		return x.Members
+	}
+	return nil
 }
 
 // Event is one entry of a call's history.
@@ -8449,7 +8473,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"NamedValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\x8e\x02\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x82\x03\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -8463,7 +8487,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04node\x18\t \x01(\tR\x04node\x12\x16\n" +
 	"\x06commit\x18\n" +
 	" \x01(\tR\x06commit\x12\x18\n" +
-	"\aattempt\x18\v \x01(\rR\aattempt\"q\n" +
+	"\aattempt\x18\v \x01(\rR\aattempt\x12\x1e\n" +
+	"\n" +
+	"attributes\x18\f \x01(\tR\n" +
+	"attributes\x12&\n" +
+	"\x05cause\x18\r \x01(\v2\x10.flow.v1.FailureR\x05cause\x12*\n" +
+	"\amembers\x18\x0e \x03(\v2\x10.flow.v1.FailureR\amembers\"q\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
@@ -9359,103 +9388,105 @@ var file_messages_commands_proto_goTypes = []any{
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	7,   // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
-	0,   // 1: flow.v1.Call.state:type_name -> flow.v1.CallState
-	9,   // 2: flow.v1.Call.events:type_name -> flow.v1.Event
-	8,   // 3: flow.v1.Call.error:type_name -> flow.v1.Failure
-	6,   // 4: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	11,  // 5: flow.v1.Call.step:type_name -> flow.v1.Step
-	14,  // 6: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	30,  // 7: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	13,  // 8: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	12,  // 9: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	1,   // 10: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	6,   // 11: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	6,   // 12: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	52,  // 13: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	19,  // 14: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	6,   // 15: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	22,  // 16: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	24,  // 17: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	6,   // 18: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	2,   // 19: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	6,   // 20: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	13,  // 21: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	16,  // 22: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	28,  // 23: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	30,  // 24: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	31,  // 25: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	16,  // 26: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	11,  // 27: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	11,  // 28: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 29: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	8,   // 30: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	29,  // 31: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	6,   // 32: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	3,   // 33: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	8,   // 34: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	7,   // 35: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	42,  // 36: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	100, // 37: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	53,  // 38: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	54,  // 39: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	71,  // 40: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	52,  // 41: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	48,  // 42: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	48,  // 43: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	50,  // 44: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	6,   // 45: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	57,  // 46: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	61,  // 47: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	64,  // 48: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	64,  // 49: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	101, // 50: flow.v1.Create.object:type_name -> flow.v1.Object
-	70,  // 51: flow.v1.Create.functions:type_name -> flow.v1.Function
-	69,  // 52: flow.v1.Create.by:type_name -> flow.v1.By
-	71,  // 53: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	102, // 54: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	103, // 55: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	101, // 56: flow.v1.Update.object:type_name -> flow.v1.Object
-	70,  // 57: flow.v1.Update.functions:type_name -> flow.v1.Function
-	69,  // 58: flow.v1.Update.by:type_name -> flow.v1.By
-	103, // 59: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	69,  // 60: flow.v1.Delete.by:type_name -> flow.v1.By
-	78,  // 61: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	69,  // 62: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	76,  // 63: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	77,  // 64: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	68,  // 65: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	72,  // 66: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	73,  // 67: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	80,  // 68: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	101, // 69: flow.v1.Report.workers:type_name -> flow.v1.Object
-	84,  // 70: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	84,  // 71: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	4,   // 72: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	86,  // 73: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	90,  // 74: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	91,  // 75: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	93,  // 76: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	94,  // 77: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	88,  // 78: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	89,  // 79: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	87,  // 80: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 81: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	101, // 82: flow.v1.Changed.object:type_name -> flow.v1.Object
-	92,  // 83: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	101, // 84: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 85: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	10,  // 86: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	10,  // 87: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	6,   // 88: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	5,   // 89: flow.v1.Start.again:type_name -> flow.v1.Again
-	100, // 90: flow.v1.Start.code:type_name -> flow.v1.Code
-	49,  // 91: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	10,  // 92: flow.v1.Ended.call:type_name -> flow.v1.Call
-	93,  // [93:93] is the sub-list for method output_type
-	93,  // [93:93] is the sub-list for method input_type
-	93,  // [93:93] is the sub-list for extension type_name
-	93,  // [93:93] is the sub-list for extension extendee
-	0,   // [0:93] is the sub-list for field type_name
+	8,   // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
+	8,   // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
+	0,   // 3: flow.v1.Call.state:type_name -> flow.v1.CallState
+	9,   // 4: flow.v1.Call.events:type_name -> flow.v1.Event
+	8,   // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
+	6,   // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	11,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
+	14,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	30,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	13,  // 10: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	12,  // 11: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	1,   // 12: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	6,   // 13: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	6,   // 14: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	52,  // 15: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	19,  // 16: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	6,   // 17: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	22,  // 18: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	24,  // 19: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	6,   // 20: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	2,   // 21: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	6,   // 22: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	13,  // 23: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	16,  // 24: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	28,  // 25: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	30,  // 26: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	31,  // 27: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	16,  // 28: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	11,  // 29: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	11,  // 30: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 31: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	8,   // 32: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	29,  // 33: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	6,   // 34: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	3,   // 35: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	8,   // 36: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	7,   // 37: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	42,  // 38: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	100, // 39: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	53,  // 40: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	54,  // 41: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	71,  // 42: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	52,  // 43: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	48,  // 44: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	48,  // 45: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	50,  // 46: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	6,   // 47: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	57,  // 48: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	61,  // 49: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	64,  // 50: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	64,  // 51: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	101, // 52: flow.v1.Create.object:type_name -> flow.v1.Object
+	70,  // 53: flow.v1.Create.functions:type_name -> flow.v1.Function
+	69,  // 54: flow.v1.Create.by:type_name -> flow.v1.By
+	71,  // 55: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	102, // 56: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	103, // 57: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	101, // 58: flow.v1.Update.object:type_name -> flow.v1.Object
+	70,  // 59: flow.v1.Update.functions:type_name -> flow.v1.Function
+	69,  // 60: flow.v1.Update.by:type_name -> flow.v1.By
+	103, // 61: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	69,  // 62: flow.v1.Delete.by:type_name -> flow.v1.By
+	78,  // 63: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	69,  // 64: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	76,  // 65: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	77,  // 66: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	68,  // 67: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	72,  // 68: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	73,  // 69: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	80,  // 70: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	101, // 71: flow.v1.Report.workers:type_name -> flow.v1.Object
+	84,  // 72: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	84,  // 73: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	4,   // 74: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	86,  // 75: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	90,  // 76: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	91,  // 77: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	93,  // 78: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	94,  // 79: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	88,  // 80: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	89,  // 81: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	87,  // 82: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 83: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	101, // 84: flow.v1.Changed.object:type_name -> flow.v1.Object
+	92,  // 85: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	101, // 86: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 87: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	10,  // 88: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	10,  // 89: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	6,   // 90: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	5,   // 91: flow.v1.Start.again:type_name -> flow.v1.Again
+	100, // 92: flow.v1.Start.code:type_name -> flow.v1.Code
+	49,  // 93: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	10,  // 94: flow.v1.Ended.call:type_name -> flow.v1.Call
+	95,  // [95:95] is the sub-list for method output_type
+	95,  // [95:95] is the sub-list for method input_type
+	95,  // [95:95] is the sub-list for extension type_name
+	95,  // [95:95] is the sub-list for extension extendee
+	0,   // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }

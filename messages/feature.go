@@ -199,3 +199,6 @@ const LevelNested = 8
 
 // LevelEarlier is the level from which on what a rerun did not get to is taken over from the workflows before it.
 const LevelEarlier = 8
+
+// LevelErrorDetails is the level from which a failure stores the attributes, cause and group members of its exception.
+const LevelErrorDetails = 9

@@ -33,7 +33,7 @@ func (c *Call) Weight() int {
 		n += 3*field + proto.Size(s.Loop) + len(s.Trail) + len(s.Answered)
 	}
 	if f := c.Error; f != nil {
-		n += len(f.Args) + len(f.Node) + len(f.Commit)
+		n += len(f.Args) + len(f.Node) + len(f.Commit) + f.DetailsSize()
 	}
 	if c.Rerun != nil {
 		n += field + proto.Size(c.Rerun)

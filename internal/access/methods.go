@@ -64,6 +64,8 @@ var methods = map[string]Rule{
 	tasks + "SubmitBatch": asks(submitBatch),
 	tasks + "Publish":     asks(publish),
 	tasks + "Stream":      {who: known}, // each request in it is one of Run
+	tasks + "Send":        {who: known}, // each item is checked as a Submit or SubmitBatch
+	tasks + "Wait":        {who: known}, // each item is checked as a Result
 
 	tasks + "Result":  call[*messages.ResultRequest](readSocket),
 	tasks + "Results": asks(func(m *messages.ResultsRequest) []Need { return []Need{ofCall(m.First, readSocket)} }),

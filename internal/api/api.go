@@ -16,6 +16,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/bulk"
 	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/compose"
 	"github.com/elasticcode/flow/internal/api/connections"
@@ -130,6 +131,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		dead,
 		stream.New(tasks, calls, cluster, sockets, running, guard, config.Logger),
 		listen.New(cluster, reader),
+		bulk.New(tasks, calls, cluster, waiting, guard, config.Logger),
 	}
 
 	paths := newPaths()
@@ -177,6 +179,7 @@ type tasksHandler struct {
 	*letterMethods
 	*streamMethods
 	*listenMethods
+	*bulkMethods
 }
 
 // An embedded type needs a name of its own.
@@ -186,6 +189,7 @@ type (
 	letterMethods = letters.Service
 	streamMethods = stream.Service
 	listenMethods = listen.Service
+	bulkMethods   = bulk.Service
 )
 
 // Tree makes the command that starts the workflow that the function of a call has answered with,

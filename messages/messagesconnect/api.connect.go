@@ -53,6 +53,10 @@ const (
 	TasksSubmitProcedure = "/flow.v1.Tasks/Submit"
 	// TasksSubmitBatchProcedure is the fully-qualified name of the Tasks's SubmitBatch RPC.
 	TasksSubmitBatchProcedure = "/flow.v1.Tasks/SubmitBatch"
+	// TasksSendProcedure is the fully-qualified name of the Tasks's Send RPC.
+	TasksSendProcedure = "/flow.v1.Tasks/Send"
+	// TasksWaitProcedure is the fully-qualified name of the Tasks's Wait RPC.
+	TasksWaitProcedure = "/flow.v1.Tasks/Wait"
 	// TasksPublishProcedure is the fully-qualified name of the Tasks's Publish RPC.
 	TasksPublishProcedure = "/flow.v1.Tasks/Publish"
 	// TasksStreamProcedure is the fully-qualified name of the Tasks's Stream RPC.
@@ -200,6 +204,12 @@ type TasksClient interface {
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// SubmitBatch sends up to 4,096 calls of one socket as one durable unit.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
+	// Send makes up to 4,096 calls, batches and workflows durable, and returns an id or an error for
+	// each. The items of one socket are applied in order, and so are all workflows.
+	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
+	// Wait waits for up to 4,096 calls or batches. It returns those that have ended as soon as one
+	// has, or nothing after the timeout.
+	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
 	// Publish sends data to the sockets of a queue that take its routing key, to
 	// all of them or to none, and returns once it is durable. Each socket gets a
 	// call of its own; the publish's id is their tracking.
@@ -273,6 +283,18 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			httpClient,
 			baseURL+TasksSubmitBatchProcedure,
 			connect.WithSchema(tasksMethods.ByName("SubmitBatch")),
+			connect.WithClientOptions(opts...),
+		),
+		send: connect.NewClient[messages.SendRequest, messages.SendResponse](
+			httpClient,
+			baseURL+TasksSendProcedure,
+			connect.WithSchema(tasksMethods.ByName("Send")),
+			connect.WithClientOptions(opts...),
+		),
+		wait: connect.NewClient[messages.WaitRequest, messages.WaitResponse](
+			httpClient,
+			baseURL+TasksWaitProcedure,
+			connect.WithSchema(tasksMethods.ByName("Wait")),
 			connect.WithClientOptions(opts...),
 		),
 		publish: connect.NewClient[messages.PublishRequest, messages.PublishResponse](
@@ -403,6 +425,8 @@ type tasksClient struct {
 	run           *connect.Client[messages.RunRequest, messages.CallInfo]
 	submit        *connect.Client[messages.RunRequest, messages.SubmitResponse]
 	submitBatch   *connect.Client[messages.SubmitBatchRequest, messages.SubmitBatchResponse]
+	send          *connect.Client[messages.SendRequest, messages.SendResponse]
+	wait          *connect.Client[messages.WaitRequest, messages.WaitResponse]
 	publish       *connect.Client[messages.PublishRequest, messages.PublishResponse]
 	stream        *connect.Client[messages.StreamRequest, messages.StreamResponse]
 	result        *connect.Client[messages.ResultRequest, messages.CallInfo]
@@ -438,6 +462,16 @@ func (c *tasksClient) Submit(ctx context.Context, req *connect.Request[messages.
 // SubmitBatch calls flow.v1.Tasks.SubmitBatch.
 func (c *tasksClient) SubmitBatch(ctx context.Context, req *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error) {
 	return c.submitBatch.CallUnary(ctx, req)
+}
+
+// Send calls flow.v1.Tasks.Send.
+func (c *tasksClient) Send(ctx context.Context, req *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
+	return c.send.CallUnary(ctx, req)
+}
+
+// Wait calls flow.v1.Tasks.Wait.
+func (c *tasksClient) Wait(ctx context.Context, req *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error) {
+	return c.wait.CallUnary(ctx, req)
 }
 
 // Publish calls flow.v1.Tasks.Publish.
@@ -550,6 +584,12 @@ type TasksHandler interface {
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// SubmitBatch sends up to 4,096 calls of one socket as one durable unit.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
+	// Send makes up to 4,096 calls, batches and workflows durable, and returns an id or an error for
+	// each. The items of one socket are applied in order, and so are all workflows.
+	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
+	// Wait waits for up to 4,096 calls or batches. It returns those that have ended as soon as one
+	// has, or nothing after the timeout.
+	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
 	// Publish sends data to the sockets of a queue that take its routing key, to
 	// all of them or to none, and returns once it is durable. Each socket gets a
 	// call of its own; the publish's id is their tracking.
@@ -619,6 +659,18 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		TasksSubmitBatchProcedure,
 		svc.SubmitBatch,
 		connect.WithSchema(tasksMethods.ByName("SubmitBatch")),
+		connect.WithHandlerOptions(opts...),
+	)
+	tasksSendHandler := connect.NewUnaryHandler(
+		TasksSendProcedure,
+		svc.Send,
+		connect.WithSchema(tasksMethods.ByName("Send")),
+		connect.WithHandlerOptions(opts...),
+	)
+	tasksWaitHandler := connect.NewUnaryHandler(
+		TasksWaitProcedure,
+		svc.Wait,
+		connect.WithSchema(tasksMethods.ByName("Wait")),
 		connect.WithHandlerOptions(opts...),
 	)
 	tasksPublishHandler := connect.NewUnaryHandler(
@@ -749,6 +801,10 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksSubmitHandler.ServeHTTP(w, r)
 		case TasksSubmitBatchProcedure:
 			tasksSubmitBatchHandler.ServeHTTP(w, r)
+		case TasksSendProcedure:
+			tasksSendHandler.ServeHTTP(w, r)
+		case TasksWaitProcedure:
+			tasksWaitHandler.ServeHTTP(w, r)
 		case TasksPublishProcedure:
 			tasksPublishHandler.ServeHTTP(w, r)
 		case TasksStreamProcedure:
@@ -808,6 +864,14 @@ func (UnimplementedTasksHandler) Submit(context.Context, *connect.Request[messag
 
 func (UnimplementedTasksHandler) SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.SubmitBatch is not implemented"))
+}
+
+func (UnimplementedTasksHandler) Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.Send is not implemented"))
+}
+
+func (UnimplementedTasksHandler) Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.Wait is not implemented"))
 }
 
 func (UnimplementedTasksHandler) Publish(context.Context, *connect.Request[messages.PublishRequest]) (*connect.Response[messages.PublishResponse], error) {

@@ -62,7 +62,8 @@ func RefuseOverload(running *InFlight) connect.RequestGateFunc {
 			return ctx, nil
 		}
 		switch spec.Procedure {
-		case messagesconnect.TasksRunProcedure, messagesconnect.TasksSubmitProcedure, messagesconnect.TasksSubmitBatchProcedure, messagesconnect.TasksPublishProcedure:
+		case messagesconnect.TasksRunProcedure, messagesconnect.TasksSubmitProcedure, messagesconnect.TasksSubmitBatchProcedure, messagesconnect.TasksPublishProcedure,
+			messagesconnect.TasksSendProcedure:
 			return nil, rpc.ConnectError(spec.Procedure, running.tooMany("run").Info())
 		}
 		return ctx, nil

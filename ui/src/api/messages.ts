@@ -5,6 +5,8 @@ export interface Methods {
   "Tasks/Run": { takes: RunRequest; gives: CallInfo };
   "Tasks/Submit": { takes: RunRequest; gives: SubmitResponse };
   "Tasks/SubmitBatch": { takes: SubmitBatchRequest; gives: SubmitBatchResponse };
+  "Tasks/Send": { takes: SendRequest; gives: SendResponse };
+  "Tasks/Wait": { takes: WaitRequest; gives: WaitResponse };
   "Tasks/Publish": { takes: PublishRequest; gives: PublishResponse };
   "Tasks/Stream": { takes: StreamRequest; gives: StreamResponse };
   "Tasks/Result": { takes: ResultRequest; gives: CallInfo };
@@ -150,6 +152,9 @@ export interface Failure {
   node?: string;
   commit?: string;
   attempt?: number;
+  attributes?: string;
+  cause?: Failure;
+  members?: Failure[];
 }
 
 export interface Event {
@@ -216,6 +221,61 @@ export interface SubmitBatchResponse {
   dropped?: boolean;
 }
 
+export interface SendRequest {
+  items?: SendItem[];
+  timeout?: string;
+}
+
+export interface SendItem {
+  run?: RunRequest;
+  batch?: SubmitBatchRequest;
+  parent?: string;
+}
+
+export interface SendResponse {
+  results?: SendResult[];
+}
+
+export interface SendResult {
+  id?: string;
+  duplicate?: boolean;
+  error?: ErrorInfo;
+  skipped?: boolean;
+}
+
+export interface ErrorInfo {
+  kind?: ErrorKind;
+  op?: string;
+  subject?: string;
+  reason?: string;
+  hint?: string;
+  leader?: string;
+  retryAfter?: string;
+}
+
+export type ErrorKind = "ERROR_UNSPECIFIED" | "INVALID" | "NOT_FOUND" | "CONFLICT" | "NOT_LEADER" | "DENIED" | "UNAVAILABLE" | "EXHAUSTED" | "INTERNAL" | "DEADLINE" | "GONE";
+
+export interface WaitRequest {
+  items?: WaitItem[];
+  timeout?: string;
+}
+
+export interface WaitItem {
+  id?: string;
+  count?: number;
+  known?: string;
+}
+
+export interface WaitResponse {
+  results?: WaitResult[];
+}
+
+export interface WaitResult {
+  item?: number;
+  calls?: CallInfo[];
+  error?: ErrorInfo;
+}
+
 export interface PublishRequest {
   queue?: string;
   routingKey?: string;
@@ -252,18 +312,6 @@ export interface StreamResponse {
   error?: ErrorInfo;
   more?: StreamResponse[];
 }
-
-export interface ErrorInfo {
-  kind?: ErrorKind;
-  op?: string;
-  subject?: string;
-  reason?: string;
-  hint?: string;
-  leader?: string;
-  retryAfter?: string;
-}
-
-export type ErrorKind = "ERROR_UNSPECIFIED" | "INVALID" | "NOT_FOUND" | "CONFLICT" | "NOT_LEADER" | "DENIED" | "UNAVAILABLE" | "EXHAUSTED" | "INTERNAL" | "DEADLINE" | "GONE";
 
 export interface ResultRequest {
   id?: string;
