@@ -3843,11 +3843,12 @@ type ListCallsRequest struct {
 	PageToken     string                 `protobuf:"bytes,8,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"` // in place of page
 	Results       bool                   `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`                     // with results
 	After         []*Position            `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
-	Workflows     bool                   `protobuf:"varint,11,opt,name=workflows,proto3" json:"workflows,omitempty"` // only workflows, in place of a socket's calls
-	Sight         *Sight                 `protobuf:"bytes,12,opt,name=sight,proto3" json:"sight,omitempty"`          // nodes fill it in: what a client sends is ignored
-	Awaiting      bool                   `protobuf:"varint,13,opt,name=awaiting,proto3" json:"awaiting,omitempty"`   // only workflows that wait for somebody's answer
-	Since         int64                  `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`         // only calls received since then: microseconds since 1970, UTC
-	Until         int64                  `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`         // newest first: begin with those received before, likewise; 0: with the last. total has the later ones too
+	Workflows     bool                   `protobuf:"varint,11,opt,name=workflows,proto3" json:"workflows,omitempty"`            // only workflows, in place of a socket's calls
+	Sight         *Sight                 `protobuf:"bytes,12,opt,name=sight,proto3" json:"sight,omitempty"`                     // nodes fill it in: what a client sends is ignored
+	Awaiting      bool                   `protobuf:"varint,13,opt,name=awaiting,proto3" json:"awaiting,omitempty"`              // only workflows that wait for somebody's answer
+	Since         int64                  `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`                    // only calls received since then: microseconds since 1970, UTC
+	Until         int64                  `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`                    // newest first: begin with those received before, likewise; 0: with the last. total has the later ones too
+	NoTotal       bool                   `protobuf:"varint,16,opt,name=no_total,json=noTotal,proto3" json:"no_total,omitempty"` // total may be left 0: counting the calls of a run reads its whole index
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3985,6 +3986,13 @@ func (x *ListCallsRequest) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *ListCallsRequest) GetNoTotal() bool {
+	if x != nil {
+		return x.NoTotal
+	}
+	return false
 }
 
 // Sight is what somebody may see of the calls who may not see all.
@@ -11171,7 +11179,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xac\x03\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\xc7\x03\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -11191,7 +11199,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05sight\x18\f \x01(\v2\x0e.flow.v1.SightR\x05sight\x12\x1a\n" +
 	"\bawaiting\x18\r \x01(\bR\bawaiting\x12\x14\n" +
 	"\x05since\x18\x0e \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x0f \x01(\x03R\x05until\"M\n" +
+	"\x05until\x18\x0f \x01(\x03R\x05until\x12\x19\n" +
+	"\bno_total\x18\x10 \x01(\bR\anoTotal\"M\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +

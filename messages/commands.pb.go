@@ -3341,6 +3341,7 @@ type EndedStep struct {
 	Error         *Failure               `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`     // in place of a result: the next round of a loop
 	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"` // references of all large values that next names
+	Taken         bool                   `protobuf:"varint,8,opt,name=taken,proto3" json:"taken,omitempty"`  // a rerun reused the result; from LevelTallies on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3422,6 +3423,13 @@ func (x *EndedStep) GetBrings() [][]byte {
 		return x.Brings
 	}
 	return nil
+}
+
+func (x *EndedStep) GetTaken() bool {
+	if x != nil {
+		return x.Taken
+	}
+	return false
 }
 
 // Throttle tells the partition of sockets whose plugs lead to a target that the
@@ -8767,7 +8775,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step\x12\x14\n" +
 	"\x05takes\x18\x04 \x01(\fR\x05takes\x12\x18\n" +
-	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xfe\x01\n" +
+	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\x94\x02\n" +
 	"\tEndedStep\x12!\n" +
 	"\x04step\x18\x01 \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\x12(\n" +
@@ -8775,7 +8783,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06result\x18\x04 \x01(\fR\x06result\x12&\n" +
 	"\x05error\x18\x05 \x01(\v2\x10.flow.v1.FailureR\x05error\x12*\n" +
 	"\x04next\x18\x06 \x01(\v2\x16.flow.v1.StartWorkflowR\x04next\x12\x16\n" +
-	"\x06brings\x18\a \x03(\fR\x06brings:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"^\n" +
+	"\x06brings\x18\a \x03(\fR\x06brings\x12\x14\n" +
+	"\x05taken\x18\b \x01(\bR\x05taken:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"^\n" +
 	"\bThrottle\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x18\n" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +

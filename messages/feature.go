@@ -202,3 +202,12 @@ const LevelEarlier = 8
 
 // LevelErrorDetails is the level from which a failure stores the attributes, cause and group members of its exception.
 const LevelErrorDetails = 9
+
+// LevelTallies is the first level at which workflows count the members of their maps by outcome.
+const LevelTallies = 9
+
+// LevelWorkflowRetention is the first level at which the network's retention applies to workflows.
+const LevelWorkflowRetention = 9
+
+// LevelKeyScopes is the first level at which an idempotency key can be used once in each KeyScope.
+const LevelKeyScopes = 9

@@ -72,7 +72,8 @@ func ParseSession(s string) (SessionID, error) {
 type CallID [16]byte
 
 // NewCallID derives the id of a call from the client's key alone. The same key
-// always gives the same id in a partition.
+// always gives the same id in a partition. If several sockets of a partition get
+// the same key, the later calls have an Alternate of that id.
 func NewCallID(key string, partition GroupID, index int) CallID {
 	var id CallID
 	version := byte(7)
@@ -90,6 +91,27 @@ func NewCallID(key string, partition GroupID, index int) CallID {
 	id[7] = byte(partition)
 	id[8] = id[8]&0x3f | 0x80
 	return id.At(index)
+}
+
+// KeyScope identifies the calls among which an idempotency key is unique: those of one socket, the
+// publishes to one queue, or the workflows of one user. It is never 0.
+type KeyScope uint64
+
+// ScopeOf returns the scope of a key that is sent to the socket or queue with an ID. The owner matters
+// only for WorkflowSocket.
+func ScopeOf(socket, owner string) KeyScope {
+	if socket == WorkflowSocket {
+		socket += "\x00" + owner
+	}
+	return KeyScope(xxhash.Sum64String(socket) | 1)
+}
+
+// Alternate returns the ID that a call gets if another scope in its partition already uses id. The
+// alternate of the alternate is id. Time, partition and batch index stay the same.
+func (id CallID) Alternate(scope KeyScope) CallID {
+	const hashBits = 1<<46 - 1
+	binary.BigEndian.PutUint64(id[8:], binary.BigEndian.Uint64(id[8:])^uint64(scope&hashBits)<<16)
+	return id
 }
 
 // DeriveCallID makes the id of a call that the system makes itself, from what

@@ -248,6 +248,8 @@ type QueryRequest struct {
 	//	*QueryRequest_Waiting
 	//	*QueryRequest_Standings
 	//	*QueryRequest_Workflow
+	//	*QueryRequest_Calls
+	//	*QueryRequest_Key
 	Query         isQueryRequest_Query `protobuf_oneof:"query"`
 	Skip          int64                `protobuf:"varint,6,opt,name=skip,proto3" json:"skip,omitempty"` // with list: rows to pass over, behind the page token
 	unknownFields protoimpl.UnknownFields
@@ -440,6 +442,24 @@ func (x *QueryRequest) GetWorkflow() *WorkflowQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetCalls() *CallsQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Calls); ok {
+			return x.Calls
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetKey() *KeyQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Key); ok {
+			return x.Key
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetSkip() int64 {
 	if x != nil {
 		return x.Skip
@@ -511,6 +531,14 @@ type QueryRequest_Workflow struct {
 	Workflow *WorkflowQuery `protobuf:"bytes,71,opt,name=workflow,proto3,oneof"`
 }
 
+type QueryRequest_Calls struct {
+	Calls *CallsQuery `protobuf:"bytes,72,opt,name=calls,proto3,oneof"` // answered with a page; from LevelTallies on
+}
+
+type QueryRequest_Key struct {
+	Key *KeyQuery `protobuf:"bytes,73,opt,name=key,proto3,oneof"` // answered with a page; from LevelKeyScopes on
+}
+
 func (*QueryRequest_Call) isQueryRequest_Query() {}
 
 func (*QueryRequest_List) isQueryRequest_Query() {}
@@ -540,6 +568,10 @@ func (*QueryRequest_Waiting) isQueryRequest_Query() {}
 func (*QueryRequest_Standings) isQueryRequest_Query() {}
 
 func (*QueryRequest_Workflow) isQueryRequest_Query() {}
+
+func (*QueryRequest_Calls) isQueryRequest_Query() {}
+
+func (*QueryRequest_Key) isQueryRequest_Query() {}
 
 // FindQuery asks for calls of a list by what no list is sorted by.
 type FindQuery struct {
@@ -813,6 +845,7 @@ type WorkflowQuery struct {
 	Members       bool                   `protobuf:"varint,2,opt,name=members,proto3" json:"members,omitempty"`        // members of its result, in place of its progress
 	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`             // as in MembersRequest
 	Question      *string                `protobuf:"bytes,4,opt,name=question,proto3,oneof" json:"question,omitempty"` // path of an event: what came into it, in place of its progress
+	Summary       *string                `protobuf:"bytes,5,opt,name=summary,proto3,oneof" json:"summary,omitempty"`   // also a summary, with the map members on this path; empty: the root
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -875,6 +908,257 @@ func (x *WorkflowQuery) GetQuestion() string {
 	return ""
 }
 
+func (x *WorkflowQuery) GetSummary() string {
+	if x != nil && x.Summary != nil {
+		return *x.Summary
+	}
+	return ""
+}
+
+// CallsQuery requests calls by ID, without their values. Unknown IDs are skipped.
+type CallsQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"` // at most 1,000
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallsQuery) Reset() {
+	*x = CallsQuery{}
+	mi := &file_messages_peer_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallsQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallsQuery) ProtoMessage() {}
+
+func (x *CallsQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallsQuery.ProtoReflect.Descriptor instead.
+func (*CallsQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *CallsQuery) GetIds() [][]byte {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+// KeyQuery requests the calls that are stored under an alternate of an ID (CallID.Alternate).
+type KeyQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // whose workflows to check
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyQuery) Reset() {
+	*x = KeyQuery{}
+	mi := &file_messages_peer_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyQuery) ProtoMessage() {}
+
+func (x *KeyQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyQuery.ProtoReflect.Descriptor instead.
+func (*KeyQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeyQuery) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *KeyQuery) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+// WorkflowSummary describes a workflow in a size that depends on its tree, not on its maps' lists.
+type WorkflowSummary struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         [][]byte               `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`                                                                         // IDs of the calls worth showing, each after its workflow; some may not exist
+	Maps          map[string]*MapCounts  `protobuf:"bytes,2,rep,name=maps,proto3" json:"maps,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by path: the maps that have started
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkflowSummary) Reset() {
+	*x = WorkflowSummary{}
+	mi := &file_messages_peer_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkflowSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkflowSummary) ProtoMessage() {}
+
+func (x *WorkflowSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkflowSummary.ProtoReflect.Descriptor instead.
+func (*WorkflowSummary) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *WorkflowSummary) GetCalls() [][]byte {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *WorkflowSummary) GetMaps() map[string]*MapCounts {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+// MapCounts counts the started members of a map.
+type MapCounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Finished      uint32                 `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
+	Taken         uint32                 `protobuf:"varint,2,opt,name=taken,proto3" json:"taken,omitempty"`
+	Failed        uint32                 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Cancelled     uint32                 `protobuf:"varint,4,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	Expired       uint32                 `protobuf:"varint,5,opt,name=expired,proto3" json:"expired,omitempty"`
+	OpenCalls     uint32                 `protobuf:"varint,6,opt,name=open_calls,json=openCalls,proto3" json:"open_calls,omitempty"` // queued or running
+	OpenWorkflows uint32                 `protobuf:"varint,7,opt,name=open_workflows,json=openWorkflows,proto3" json:"open_workflows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapCounts) Reset() {
+	*x = MapCounts{}
+	mi := &file_messages_peer_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapCounts) ProtoMessage() {}
+
+func (x *MapCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapCounts.ProtoReflect.Descriptor instead.
+func (*MapCounts) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *MapCounts) GetFinished() uint32 {
+	if x != nil {
+		return x.Finished
+	}
+	return 0
+}
+
+func (x *MapCounts) GetTaken() uint32 {
+	if x != nil {
+		return x.Taken
+	}
+	return 0
+}
+
+func (x *MapCounts) GetFailed() uint32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *MapCounts) GetCancelled() uint32 {
+	if x != nil {
+		return x.Cancelled
+	}
+	return 0
+}
+
+func (x *MapCounts) GetExpired() uint32 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *MapCounts) GetOpenCalls() uint32 {
+	if x != nil {
+		return x.OpenCalls
+	}
+	return 0
+}
+
+func (x *MapCounts) GetOpenWorkflows() uint32 {
+	if x != nil {
+		return x.OpenWorkflows
+	}
+	return 0
+}
+
 type WorkflowStanding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         CallState              `protobuf:"varint,1,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
@@ -882,13 +1166,14 @@ type WorkflowStanding struct {
 	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path; 0 for a sleep that runs
 	Members       []*KeptMember          `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
 	Question      []byte                 `protobuf:"bytes,5,opt,name=question,proto3" json:"question,omitempty"` // JSON text or reference; empty: no event waits at that path
+	Summary       *WorkflowSummary       `protobuf:"bytes,6,opt,name=summary,proto3" json:"summary,omitempty"`   // unset if the workflow started before LevelTallies
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkflowStanding) Reset() {
 	*x = WorkflowStanding{}
-	mi := &file_messages_peer_proto_msgTypes[11]
+	mi := &file_messages_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -900,7 +1185,7 @@ func (x *WorkflowStanding) String() string {
 func (*WorkflowStanding) ProtoMessage() {}
 
 func (x *WorkflowStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[11]
+	mi := &file_messages_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -913,7 +1198,7 @@ func (x *WorkflowStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowStanding.ProtoReflect.Descriptor instead.
 func (*WorkflowStanding) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{11}
+	return file_messages_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WorkflowStanding) GetState() CallState {
@@ -951,6 +1236,13 @@ func (x *WorkflowStanding) GetQuestion() []byte {
 	return nil
 }
 
+func (x *WorkflowStanding) GetSummary() *WorkflowSummary {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
 // KeptMember is a member of a list, or says where to find it.
 type KeptMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -965,7 +1257,7 @@ type KeptMember struct {
 
 func (x *KeptMember) Reset() {
 	*x = KeptMember{}
-	mi := &file_messages_peer_proto_msgTypes[12]
+	mi := &file_messages_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +1269,7 @@ func (x *KeptMember) String() string {
 func (*KeptMember) ProtoMessage() {}
 
 func (x *KeptMember) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[12]
+	mi := &file_messages_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +1282,7 @@ func (x *KeptMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptMember.ProtoReflect.Descriptor instead.
 func (*KeptMember) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{12}
+	return file_messages_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeptMember) GetIndex() uint32 {
@@ -1038,7 +1330,7 @@ type CallQuery struct {
 
 func (x *CallQuery) Reset() {
 	*x = CallQuery{}
-	mi := &file_messages_peer_proto_msgTypes[13]
+	mi := &file_messages_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1342,7 @@ func (x *CallQuery) String() string {
 func (*CallQuery) ProtoMessage() {}
 
 func (x *CallQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[13]
+	mi := &file_messages_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1355,7 @@ func (x *CallQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallQuery.ProtoReflect.Descriptor instead.
 func (*CallQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{13}
+	return file_messages_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CallQuery) GetId() []byte {
@@ -1090,7 +1382,7 @@ type StatsQuery struct {
 
 func (x *StatsQuery) Reset() {
 	*x = StatsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[14]
+	mi := &file_messages_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1394,7 @@ func (x *StatsQuery) String() string {
 func (*StatsQuery) ProtoMessage() {}
 
 func (x *StatsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[14]
+	mi := &file_messages_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1407,7 @@ func (x *StatsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsQuery.ProtoReflect.Descriptor instead.
 func (*StatsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{14}
+	return file_messages_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StatsQuery) GetSocket() string {
@@ -1135,7 +1427,7 @@ type GatesQuery struct {
 
 func (x *GatesQuery) Reset() {
 	*x = GatesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[15]
+	mi := &file_messages_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1439,7 @@ func (x *GatesQuery) String() string {
 func (*GatesQuery) ProtoMessage() {}
 
 func (x *GatesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[15]
+	mi := &file_messages_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1452,7 @@ func (x *GatesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatesQuery.ProtoReflect.Descriptor instead.
 func (*GatesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{15}
+	return file_messages_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GatesQuery) GetSocket() string {
@@ -1182,7 +1474,7 @@ type ChunksQuery struct {
 
 func (x *ChunksQuery) Reset() {
 	*x = ChunksQuery{}
-	mi := &file_messages_peer_proto_msgTypes[16]
+	mi := &file_messages_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1486,7 @@ func (x *ChunksQuery) String() string {
 func (*ChunksQuery) ProtoMessage() {}
 
 func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[16]
+	mi := &file_messages_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1499,7 @@ func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunksQuery.ProtoReflect.Descriptor instead.
 func (*ChunksQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{16}
+	return file_messages_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ChunksQuery) GetHash() []byte {
@@ -1241,7 +1533,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_messages_peer_proto_msgTypes[17]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1545,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[17]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1558,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{17}
+	return file_messages_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Chunks) GetData() [][]byte {
@@ -1285,7 +1577,7 @@ type SchedulesQuery struct {
 
 func (x *SchedulesQuery) Reset() {
 	*x = SchedulesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[18]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1589,7 @@ func (x *SchedulesQuery) String() string {
 func (*SchedulesQuery) ProtoMessage() {}
 
 func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[18]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1602,7 @@ func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulesQuery.ProtoReflect.Descriptor instead.
 func (*SchedulesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{18}
+	return file_messages_peer_proto_rawDescGZIP(), []int{22}
 }
 
 // DeadQuery asks for dead letters, the latest first, or for one with its
@@ -1330,7 +1622,7 @@ type DeadQuery struct {
 
 func (x *DeadQuery) Reset() {
 	*x = DeadQuery{}
-	mi := &file_messages_peer_proto_msgTypes[19]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1634,7 @@ func (x *DeadQuery) String() string {
 func (*DeadQuery) ProtoMessage() {}
 
 func (x *DeadQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[19]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1647,7 @@ func (x *DeadQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadQuery.ProtoReflect.Descriptor instead.
 func (*DeadQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{19}
+	return file_messages_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeadQuery) GetId() []byte {
@@ -1417,7 +1709,7 @@ type DeadPage struct {
 
 func (x *DeadPage) Reset() {
 	*x = DeadPage{}
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1721,7 @@ func (x *DeadPage) String() string {
 func (*DeadPage) ProtoMessage() {}
 
 func (x *DeadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1734,7 @@ func (x *DeadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadPage.ProtoReflect.Descriptor instead.
 func (*DeadPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{20}
+	return file_messages_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeadPage) GetLetters() []*DeadLetter {
@@ -1482,7 +1774,7 @@ type QueryResponse struct {
 
 func (x *QueryResponse) Reset() {
 	*x = QueryResponse{}
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1786,7 @@ func (x *QueryResponse) String() string {
 func (*QueryResponse) ProtoMessage() {}
 
 func (x *QueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1799,7 @@ func (x *QueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryResponse.ProtoReflect.Descriptor instead.
 func (*QueryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{21}
+	return file_messages_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *QueryResponse) GetIndex() uint64 {
@@ -1631,7 +1923,7 @@ type CallPage struct {
 
 func (x *CallPage) Reset() {
 	*x = CallPage{}
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1935,7 @@ func (x *CallPage) String() string {
 func (*CallPage) ProtoMessage() {}
 
 func (x *CallPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1948,7 @@ func (x *CallPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallPage.ProtoReflect.Descriptor instead.
 func (*CallPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{22}
+	return file_messages_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CallPage) GetCalls() []*Call {
@@ -1731,7 +2023,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +2035,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +2048,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{23}
+	return file_messages_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Stats) GetTotal() int64 {
@@ -1826,7 +2118,7 @@ type AwaitRequest struct {
 
 func (x *AwaitRequest) Reset() {
 	*x = AwaitRequest{}
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +2130,7 @@ func (x *AwaitRequest) String() string {
 func (*AwaitRequest) ProtoMessage() {}
 
 func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +2143,7 @@ func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{24}
+	return file_messages_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AwaitRequest) GetGroup() uint32 {
@@ -1877,7 +2169,7 @@ type AwaitResponse struct {
 
 func (x *AwaitResponse) Reset() {
 	*x = AwaitResponse{}
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2181,7 @@ func (x *AwaitResponse) String() string {
 func (*AwaitResponse) ProtoMessage() {}
 
 func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2194,7 @@ func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitResponse.ProtoReflect.Descriptor instead.
 func (*AwaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{25}
+	return file_messages_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AwaitResponse) GetCall() *Call {
@@ -1925,7 +2217,7 @@ type AwaitSomeRequest struct {
 
 func (x *AwaitSomeRequest) Reset() {
 	*x = AwaitSomeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1937,7 +2229,7 @@ func (x *AwaitSomeRequest) String() string {
 func (*AwaitSomeRequest) ProtoMessage() {}
 
 func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1950,7 +2242,7 @@ func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitSomeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{26}
+	return file_messages_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AwaitSomeRequest) GetFirst() []byte {
@@ -1983,7 +2275,7 @@ type AwaitSomeResponse struct {
 
 func (x *AwaitSomeResponse) Reset() {
 	*x = AwaitSomeResponse{}
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2287,7 @@ func (x *AwaitSomeResponse) String() string {
 func (*AwaitSomeResponse) ProtoMessage() {}
 
 func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2300,7 @@ func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeResponse.ProtoReflect.Descriptor instead.
 func (*AwaitSomeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{27}
+	return file_messages_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AwaitSomeResponse) GetCalls() []*Call {
@@ -2033,7 +2325,7 @@ type ActorEnvelope struct {
 
 func (x *ActorEnvelope) Reset() {
 	*x = ActorEnvelope{}
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2045,7 +2337,7 @@ func (x *ActorEnvelope) String() string {
 func (*ActorEnvelope) ProtoMessage() {}
 
 func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2058,7 +2350,7 @@ func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorEnvelope.ProtoReflect.Descriptor instead.
 func (*ActorEnvelope) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{28}
+	return file_messages_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ActorEnvelope) GetTarget() string {
@@ -2113,7 +2405,7 @@ type Starts struct {
 
 func (x *Starts) Reset() {
 	*x = Starts{}
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2417,7 @@ func (x *Starts) String() string {
 func (*Starts) ProtoMessage() {}
 
 func (x *Starts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2430,7 @@ func (x *Starts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Starts.ProtoReflect.Descriptor instead.
 func (*Starts) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{29}
+	return file_messages_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Starts) GetStarts() []*Start {
@@ -2161,7 +2453,7 @@ type KeepAlive struct {
 
 func (x *KeepAlive) Reset() {
 	*x = KeepAlive{}
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2465,7 @@ func (x *KeepAlive) String() string {
 func (*KeepAlive) ProtoMessage() {}
 
 func (x *KeepAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2478,7 @@ func (x *KeepAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAlive.ProtoReflect.Descriptor instead.
 func (*KeepAlive) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{30}
+	return file_messages_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KeepAlive) GetSession() string {
@@ -2227,7 +2519,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2531,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2544,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{31}
+	return file_messages_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Held) GetCall() []byte {
@@ -2280,7 +2572,7 @@ type SessionUnknown struct {
 
 func (x *SessionUnknown) Reset() {
 	*x = SessionUnknown{}
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2584,7 @@ func (x *SessionUnknown) String() string {
 func (*SessionUnknown) ProtoMessage() {}
 
 func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2597,7 @@ func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionUnknown.ProtoReflect.Descriptor instead.
 func (*SessionUnknown) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{32}
+	return file_messages_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SessionUnknown) GetSession() string {
@@ -2332,7 +2624,7 @@ type Panic struct {
 
 func (x *Panic) Reset() {
 	*x = Panic{}
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2636,7 @@ func (x *Panic) String() string {
 func (*Panic) ProtoMessage() {}
 
 func (x *Panic) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2649,7 @@ func (x *Panic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Panic.ProtoReflect.Descriptor instead.
 func (*Panic) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{33}
+	return file_messages_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Panic) GetReason() string {
@@ -2377,7 +2669,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2681,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2694,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{34}
+	return file_messages_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CallRequest) GetEnqueue() *Enqueue {
@@ -2423,7 +2715,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +2727,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +2740,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{35}
+	return file_messages_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CallResponse) GetCall() *Call {
@@ -2483,7 +2775,7 @@ type ServersRequest struct {
 
 func (x *ServersRequest) Reset() {
 	*x = ServersRequest{}
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2495,7 +2787,7 @@ func (x *ServersRequest) String() string {
 func (*ServersRequest) ProtoMessage() {}
 
 func (x *ServersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2508,7 +2800,7 @@ func (x *ServersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersRequest.ProtoReflect.Descriptor instead.
 func (*ServersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{36}
+	return file_messages_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ServersRequest) GetGroup() uint32 {
@@ -2527,7 +2819,7 @@ type ServersResponse struct {
 
 func (x *ServersResponse) Reset() {
 	*x = ServersResponse{}
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2831,7 @@ func (x *ServersResponse) String() string {
 func (*ServersResponse) ProtoMessage() {}
 
 func (x *ServersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2844,7 @@ func (x *ServersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersResponse.ProtoReflect.Descriptor instead.
 func (*ServersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{37}
+	return file_messages_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ServersResponse) GetServers() []*Server {
@@ -2575,7 +2867,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2587,7 +2879,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2600,7 +2892,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{38}
+	return file_messages_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Server) GetNode() string {
@@ -2644,7 +2936,7 @@ type Gossip struct {
 
 func (x *Gossip) Reset() {
 	*x = Gossip{}
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2948,7 @@ func (x *Gossip) String() string {
 func (*Gossip) ProtoMessage() {}
 
 func (x *Gossip) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2961,7 @@ func (x *Gossip) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gossip.ProtoReflect.Descriptor instead.
 func (*Gossip) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{39}
+	return file_messages_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Gossip) GetNode() *NodeInfo {
@@ -2710,7 +3002,7 @@ type PlacementsRequest struct {
 
 func (x *PlacementsRequest) Reset() {
 	*x = PlacementsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +3014,7 @@ func (x *PlacementsRequest) String() string {
 func (*PlacementsRequest) ProtoMessage() {}
 
 func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +3027,7 @@ func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsRequest.ProtoReflect.Descriptor instead.
 func (*PlacementsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{40}
+	return file_messages_peer_proto_rawDescGZIP(), []int{44}
 }
 
 type PlacementsResponse struct {
@@ -2747,7 +3039,7 @@ type PlacementsResponse struct {
 
 func (x *PlacementsResponse) Reset() {
 	*x = PlacementsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +3051,7 @@ func (x *PlacementsResponse) String() string {
 func (*PlacementsResponse) ProtoMessage() {}
 
 func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +3064,7 @@ func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsResponse.ProtoReflect.Descriptor instead.
 func (*PlacementsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{41}
+	return file_messages_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PlacementsResponse) GetPlacements() []*GroupPlacement {
@@ -2792,7 +3084,7 @@ type HostedRequest struct {
 
 func (x *HostedRequest) Reset() {
 	*x = HostedRequest{}
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +3096,7 @@ func (x *HostedRequest) String() string {
 func (*HostedRequest) ProtoMessage() {}
 
 func (x *HostedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +3109,7 @@ func (x *HostedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedRequest.ProtoReflect.Descriptor instead.
 func (*HostedRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{42}
+	return file_messages_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HostedRequest) GetGroup() uint32 {
@@ -2838,7 +3130,7 @@ type HostedResponse struct {
 
 func (x *HostedResponse) Reset() {
 	*x = HostedResponse{}
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +3142,7 @@ func (x *HostedResponse) String() string {
 func (*HostedResponse) ProtoMessage() {}
 
 func (x *HostedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +3155,7 @@ func (x *HostedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedResponse.ProtoReflect.Descriptor instead.
 func (*HostedResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{43}
+	return file_messages_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HostedResponse) GetOpen() bool {
@@ -2901,7 +3193,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +3205,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3218,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{44}
+	return file_messages_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DigestRequest) GetGroup() uint32 {
@@ -2960,7 +3252,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2972,7 +3264,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2985,7 +3277,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{45}
+	return file_messages_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DigestResponse) GetKnown() bool {
@@ -3011,7 +3303,7 @@ type ExplainQuery struct {
 
 func (x *ExplainQuery) Reset() {
 	*x = ExplainQuery{}
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3315,7 @@ func (x *ExplainQuery) String() string {
 func (*ExplainQuery) ProtoMessage() {}
 
 func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3328,7 @@ func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainQuery.ProtoReflect.Descriptor instead.
 func (*ExplainQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{46}
+	return file_messages_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ExplainQuery) GetId() []byte {
@@ -3056,7 +3348,7 @@ type LogsQuery struct {
 
 func (x *LogsQuery) Reset() {
 	*x = LogsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3360,7 @@ func (x *LogsQuery) String() string {
 func (*LogsQuery) ProtoMessage() {}
 
 func (x *LogsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3373,7 @@ func (x *LogsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsQuery.ProtoReflect.Descriptor instead.
 func (*LogsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{47}
+	return file_messages_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LogsQuery) GetId() []byte {
@@ -3116,7 +3408,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3128,7 +3420,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3141,7 +3433,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{48}
+	return file_messages_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PollRequest) GetGroup() uint32 {
@@ -3215,7 +3507,7 @@ type PollResponse struct {
 
 func (x *PollResponse) Reset() {
 	*x = PollResponse{}
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3519,7 @@ func (x *PollResponse) String() string {
 func (*PollResponse) ProtoMessage() {}
 
 func (x *PollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3532,7 @@ func (x *PollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollResponse.ProtoReflect.Descriptor instead.
 func (*PollResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{49}
+	return file_messages_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PollResponse) GetEpoch() uint64 {
@@ -3295,7 +3587,7 @@ type SlotsQuery struct {
 
 func (x *SlotsQuery) Reset() {
 	*x = SlotsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3307,7 +3599,7 @@ func (x *SlotsQuery) String() string {
 func (*SlotsQuery) ProtoMessage() {}
 
 func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3320,7 +3612,7 @@ func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotsQuery.ProtoReflect.Descriptor instead.
 func (*SlotsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{50}
+	return file_messages_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SlotsQuery) GetGrace() int64 {
@@ -3342,7 +3634,7 @@ type HistoryQuery struct {
 
 func (x *HistoryQuery) Reset() {
 	*x = HistoryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3646,7 @@ func (x *HistoryQuery) String() string {
 func (*HistoryQuery) ProtoMessage() {}
 
 func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3659,7 @@ func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryQuery.ProtoReflect.Descriptor instead.
 func (*HistoryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{51}
+	return file_messages_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HistoryQuery) GetSocket() string {
@@ -3403,7 +3695,7 @@ type PrintedQuery struct {
 
 func (x *PrintedQuery) Reset() {
 	*x = PrintedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3707,7 @@ func (x *PrintedQuery) String() string {
 func (*PrintedQuery) ProtoMessage() {}
 
 func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3720,7 @@ func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedQuery.ProtoReflect.Descriptor instead.
 func (*PrintedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{52}
+	return file_messages_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PrintedQuery) GetCall() []byte {
@@ -3459,7 +3751,7 @@ type PrintedAnswer struct {
 
 func (x *PrintedAnswer) Reset() {
 	*x = PrintedAnswer{}
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3471,7 +3763,7 @@ func (x *PrintedAnswer) String() string {
 func (*PrintedAnswer) ProtoMessage() {}
 
 func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3776,7 @@ func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedAnswer.ProtoReflect.Descriptor instead.
 func (*PrintedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{53}
+	return file_messages_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PrintedAnswer) GetKnown() bool {
@@ -3544,7 +3836,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xa7\x06\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xfb\x06\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -3562,7 +3854,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05sinks\x18< \x01(\v2\x13.flow.v1.SinksQueryH\x00R\x05sinks\x121\n" +
 	"\awaiting\x18= \x01(\v2\x15.flow.v1.WaitingQueryH\x00R\awaiting\x127\n" +
 	"\tstandings\x18> \x01(\v2\x17.flow.v1.StandingsQueryH\x00R\tstandings\x124\n" +
-	"\bworkflow\x18G \x01(\v2\x16.flow.v1.WorkflowQueryH\x00R\bworkflow\x12\x12\n" +
+	"\bworkflow\x18G \x01(\v2\x16.flow.v1.WorkflowQueryH\x00R\bworkflow\x12+\n" +
+	"\x05calls\x18H \x01(\v2\x13.flow.v1.CallsQueryH\x00R\x05calls\x12%\n" +
+	"\x03key\x18I \x01(\v2\x11.flow.v1.KeyQueryH\x00R\x03key\x12\x12\n" +
 	"\x04skip\x18\x06 \x01(\x03R\x04skipB\a\n" +
 	"\x05query\"x\n" +
 	"\tFindQuery\x12-\n" +
@@ -3580,19 +3874,44 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05stuck\x18\x02 \x01(\bR\x05stuck\x12\x18\n" +
 	"\awaiting\x18\x03 \x01(\x03R\awaiting\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\x03R\x06failed\x12\x14\n" +
-	"\x05calls\x18\x05 \x01(\x03R\x05calls\"}\n" +
+	"\x05calls\x18\x05 \x01(\x03R\x05calls\"\xa8\x01\n" +
 	"\rWorkflowQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\bR\amembers\x12\x14\n" +
 	"\x05known\x18\x03 \x01(\fR\x05known\x12\x1f\n" +
-	"\bquestion\x18\x04 \x01(\tH\x00R\bquestion\x88\x01\x01B\v\n" +
-	"\t_question\"\xb1\x02\n" +
+	"\bquestion\x18\x04 \x01(\tH\x00R\bquestion\x88\x01\x01\x12\x1d\n" +
+	"\asummary\x18\x05 \x01(\tH\x01R\asummary\x88\x01\x01B\v\n" +
+	"\t_questionB\n" +
+	"\n" +
+	"\b_summary\"\x1e\n" +
+	"\n" +
+	"CallsQuery\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"0\n" +
+	"\bKeyQuery\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\"\xac\x01\n" +
+	"\x0fWorkflowSummary\x12\x14\n" +
+	"\x05calls\x18\x01 \x03(\fR\x05calls\x126\n" +
+	"\x04maps\x18\x02 \x03(\v2\".flow.v1.WorkflowSummary.MapsEntryR\x04maps\x1aK\n" +
+	"\tMapsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
+	"\x05value\x18\x02 \x01(\v2\x12.flow.v1.MapCountsR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\tMapCounts\x12\x1a\n" +
+	"\bfinished\x18\x01 \x01(\rR\bfinished\x12\x14\n" +
+	"\x05taken\x18\x02 \x01(\rR\x05taken\x12\x16\n" +
+	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x1c\n" +
+	"\tcancelled\x18\x04 \x01(\rR\tcancelled\x12\x18\n" +
+	"\aexpired\x18\x05 \x01(\rR\aexpired\x12\x1d\n" +
+	"\n" +
+	"open_calls\x18\x06 \x01(\rR\topenCalls\x12%\n" +
+	"\x0eopen_workflows\x18\a \x01(\rR\ropenWorkflows\"\xe5\x02\n" +
 	"\x10WorkflowStanding\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12-\n" +
 	"\bprogress\x18\x02 \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12>\n" +
 	"\ato_come\x18\x03 \x03(\v2%.flow.v1.WorkflowStanding.ToComeEntryR\x06toCome\x12-\n" +
 	"\amembers\x18\x04 \x03(\v2\x13.flow.v1.KeptMemberR\amembers\x12\x1a\n" +
-	"\bquestion\x18\x05 \x01(\fR\bquestion\x1a9\n" +
+	"\bquestion\x18\x05 \x01(\fR\bquestion\x122\n" +
+	"\asummary\x18\x06 \x01(\v2\x18.flow.v1.WorkflowSummaryR\asummary\x1a9\n" +
 	"\vToComeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
@@ -3789,7 +4108,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),     // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),    // 1: flow.v1.ProposeResponse
@@ -3802,125 +4121,135 @@ var file_messages_peer_proto_goTypes = []any{
 	(*StandingsQuery)(nil),     // 8: flow.v1.StandingsQuery
 	(*Standing)(nil),           // 9: flow.v1.Standing
 	(*WorkflowQuery)(nil),      // 10: flow.v1.WorkflowQuery
-	(*WorkflowStanding)(nil),   // 11: flow.v1.WorkflowStanding
-	(*KeptMember)(nil),         // 12: flow.v1.KeptMember
-	(*CallQuery)(nil),          // 13: flow.v1.CallQuery
-	(*StatsQuery)(nil),         // 14: flow.v1.StatsQuery
-	(*GatesQuery)(nil),         // 15: flow.v1.GatesQuery
-	(*ChunksQuery)(nil),        // 16: flow.v1.ChunksQuery
-	(*Chunks)(nil),             // 17: flow.v1.Chunks
-	(*SchedulesQuery)(nil),     // 18: flow.v1.SchedulesQuery
-	(*DeadQuery)(nil),          // 19: flow.v1.DeadQuery
-	(*DeadPage)(nil),           // 20: flow.v1.DeadPage
-	(*QueryResponse)(nil),      // 21: flow.v1.QueryResponse
-	(*CallPage)(nil),           // 22: flow.v1.CallPage
-	(*Stats)(nil),              // 23: flow.v1.Stats
-	(*AwaitRequest)(nil),       // 24: flow.v1.AwaitRequest
-	(*AwaitResponse)(nil),      // 25: flow.v1.AwaitResponse
-	(*AwaitSomeRequest)(nil),   // 26: flow.v1.AwaitSomeRequest
-	(*AwaitSomeResponse)(nil),  // 27: flow.v1.AwaitSomeResponse
-	(*ActorEnvelope)(nil),      // 28: flow.v1.ActorEnvelope
-	(*Starts)(nil),             // 29: flow.v1.Starts
-	(*KeepAlive)(nil),          // 30: flow.v1.KeepAlive
-	(*Held)(nil),               // 31: flow.v1.Held
-	(*SessionUnknown)(nil),     // 32: flow.v1.SessionUnknown
-	(*Panic)(nil),              // 33: flow.v1.Panic
-	(*CallRequest)(nil),        // 34: flow.v1.CallRequest
-	(*CallResponse)(nil),       // 35: flow.v1.CallResponse
-	(*ServersRequest)(nil),     // 36: flow.v1.ServersRequest
-	(*ServersResponse)(nil),    // 37: flow.v1.ServersResponse
-	(*Server)(nil),             // 38: flow.v1.Server
-	(*Gossip)(nil),             // 39: flow.v1.Gossip
-	(*PlacementsRequest)(nil),  // 40: flow.v1.PlacementsRequest
-	(*PlacementsResponse)(nil), // 41: flow.v1.PlacementsResponse
-	(*HostedRequest)(nil),      // 42: flow.v1.HostedRequest
-	(*HostedResponse)(nil),     // 43: flow.v1.HostedResponse
-	(*DigestRequest)(nil),      // 44: flow.v1.DigestRequest
-	(*DigestResponse)(nil),     // 45: flow.v1.DigestResponse
-	(*ExplainQuery)(nil),       // 46: flow.v1.ExplainQuery
-	(*LogsQuery)(nil),          // 47: flow.v1.LogsQuery
-	(*PollRequest)(nil),        // 48: flow.v1.PollRequest
-	(*PollResponse)(nil),       // 49: flow.v1.PollResponse
-	(*SlotsQuery)(nil),         // 50: flow.v1.SlotsQuery
-	(*HistoryQuery)(nil),       // 51: flow.v1.HistoryQuery
-	(*PrintedQuery)(nil),       // 52: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),      // 53: flow.v1.PrintedAnswer
-	nil,                        // 54: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),              // 55: flow.v1.Reply
-	(*ListCallsRequest)(nil),   // 56: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),        // 57: flow.v1.RedriveDead
-	(CallState)(0),             // 58: flow.v1.CallState
-	(*Progress)(nil),           // 59: flow.v1.Progress
-	(*DeadLetter)(nil),         // 60: flow.v1.DeadLetter
-	(*Call)(nil),               // 61: flow.v1.Call
-	(*Gate)(nil),               // 62: flow.v1.Gate
-	(*ScheduleState)(nil),      // 63: flow.v1.ScheduleState
-	(*Explanation)(nil),        // 64: flow.v1.Explanation
-	(*AttemptLog)(nil),         // 65: flow.v1.AttemptLog
-	(*Replies)(nil),            // 66: flow.v1.Replies
-	(*SinkProgress)(nil),       // 67: flow.v1.SinkProgress
-	(*Start)(nil),              // 68: flow.v1.Start
-	(*Enqueue)(nil),            // 69: flow.v1.Enqueue
-	(*NodeInfo)(nil),           // 70: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),     // 71: flow.v1.GroupPlacement
-	(*Notice)(nil),             // 72: flow.v1.Notice
-	(*LogPlace)(nil),           // 73: flow.v1.LogPlace
+	(*CallsQuery)(nil),         // 11: flow.v1.CallsQuery
+	(*KeyQuery)(nil),           // 12: flow.v1.KeyQuery
+	(*WorkflowSummary)(nil),    // 13: flow.v1.WorkflowSummary
+	(*MapCounts)(nil),          // 14: flow.v1.MapCounts
+	(*WorkflowStanding)(nil),   // 15: flow.v1.WorkflowStanding
+	(*KeptMember)(nil),         // 16: flow.v1.KeptMember
+	(*CallQuery)(nil),          // 17: flow.v1.CallQuery
+	(*StatsQuery)(nil),         // 18: flow.v1.StatsQuery
+	(*GatesQuery)(nil),         // 19: flow.v1.GatesQuery
+	(*ChunksQuery)(nil),        // 20: flow.v1.ChunksQuery
+	(*Chunks)(nil),             // 21: flow.v1.Chunks
+	(*SchedulesQuery)(nil),     // 22: flow.v1.SchedulesQuery
+	(*DeadQuery)(nil),          // 23: flow.v1.DeadQuery
+	(*DeadPage)(nil),           // 24: flow.v1.DeadPage
+	(*QueryResponse)(nil),      // 25: flow.v1.QueryResponse
+	(*CallPage)(nil),           // 26: flow.v1.CallPage
+	(*Stats)(nil),              // 27: flow.v1.Stats
+	(*AwaitRequest)(nil),       // 28: flow.v1.AwaitRequest
+	(*AwaitResponse)(nil),      // 29: flow.v1.AwaitResponse
+	(*AwaitSomeRequest)(nil),   // 30: flow.v1.AwaitSomeRequest
+	(*AwaitSomeResponse)(nil),  // 31: flow.v1.AwaitSomeResponse
+	(*ActorEnvelope)(nil),      // 32: flow.v1.ActorEnvelope
+	(*Starts)(nil),             // 33: flow.v1.Starts
+	(*KeepAlive)(nil),          // 34: flow.v1.KeepAlive
+	(*Held)(nil),               // 35: flow.v1.Held
+	(*SessionUnknown)(nil),     // 36: flow.v1.SessionUnknown
+	(*Panic)(nil),              // 37: flow.v1.Panic
+	(*CallRequest)(nil),        // 38: flow.v1.CallRequest
+	(*CallResponse)(nil),       // 39: flow.v1.CallResponse
+	(*ServersRequest)(nil),     // 40: flow.v1.ServersRequest
+	(*ServersResponse)(nil),    // 41: flow.v1.ServersResponse
+	(*Server)(nil),             // 42: flow.v1.Server
+	(*Gossip)(nil),             // 43: flow.v1.Gossip
+	(*PlacementsRequest)(nil),  // 44: flow.v1.PlacementsRequest
+	(*PlacementsResponse)(nil), // 45: flow.v1.PlacementsResponse
+	(*HostedRequest)(nil),      // 46: flow.v1.HostedRequest
+	(*HostedResponse)(nil),     // 47: flow.v1.HostedResponse
+	(*DigestRequest)(nil),      // 48: flow.v1.DigestRequest
+	(*DigestResponse)(nil),     // 49: flow.v1.DigestResponse
+	(*ExplainQuery)(nil),       // 50: flow.v1.ExplainQuery
+	(*LogsQuery)(nil),          // 51: flow.v1.LogsQuery
+	(*PollRequest)(nil),        // 52: flow.v1.PollRequest
+	(*PollResponse)(nil),       // 53: flow.v1.PollResponse
+	(*SlotsQuery)(nil),         // 54: flow.v1.SlotsQuery
+	(*HistoryQuery)(nil),       // 55: flow.v1.HistoryQuery
+	(*PrintedQuery)(nil),       // 56: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),      // 57: flow.v1.PrintedAnswer
+	nil,                        // 58: flow.v1.WorkflowSummary.MapsEntry
+	nil,                        // 59: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),              // 60: flow.v1.Reply
+	(*ListCallsRequest)(nil),   // 61: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),        // 62: flow.v1.RedriveDead
+	(CallState)(0),             // 63: flow.v1.CallState
+	(*Progress)(nil),           // 64: flow.v1.Progress
+	(*DeadLetter)(nil),         // 65: flow.v1.DeadLetter
+	(*Call)(nil),               // 66: flow.v1.Call
+	(*Gate)(nil),               // 67: flow.v1.Gate
+	(*ScheduleState)(nil),      // 68: flow.v1.ScheduleState
+	(*Explanation)(nil),        // 69: flow.v1.Explanation
+	(*AttemptLog)(nil),         // 70: flow.v1.AttemptLog
+	(*Replies)(nil),            // 71: flow.v1.Replies
+	(*SinkProgress)(nil),       // 72: flow.v1.SinkProgress
+	(*Start)(nil),              // 73: flow.v1.Start
+	(*Enqueue)(nil),            // 74: flow.v1.Enqueue
+	(*NodeInfo)(nil),           // 75: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),     // 76: flow.v1.GroupPlacement
+	(*Notice)(nil),             // 77: flow.v1.Notice
+	(*LogPlace)(nil),           // 78: flow.v1.LogPlace
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	55, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
-	13, // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	56, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
-	14, // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
-	15, // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
-	16, // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
-	18, // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
-	19, // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
-	46, // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
-	47, // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	57, // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	60, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	17, // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
+	61, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	18, // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
+	19, // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
+	20, // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
+	22, // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
+	23, // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
+	50, // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
+	51, // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
+	62, // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,  // 11: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,  // 12: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
 	7,  // 13: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	8,  // 14: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	10, // 15: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
-	56, // 16: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	58, // 17: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	59, // 18: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	54, // 19: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	12, // 20: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	60, // 21: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	61, // 22: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	22, // 23: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	23, // 24: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	62, // 25: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	17, // 26: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	63, // 27: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	20, // 28: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	64, // 29: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	65, // 30: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	66, // 31: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	67, // 32: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	9,  // 33: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	11, // 34: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	61, // 35: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	61, // 36: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	61, // 37: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	68, // 38: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	31, // 39: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	69, // 40: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	61, // 41: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	38, // 42: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	70, // 43: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	71, // 44: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	72, // 45: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	73, // 46: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	73, // 47: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	59, // 48: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	11, // 16: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
+	12, // 17: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
+	61, // 18: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	58, // 19: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	63, // 20: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	64, // 21: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	59, // 22: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	16, // 23: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	13, // 24: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	65, // 25: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	66, // 26: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	26, // 27: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	27, // 28: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	67, // 29: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	21, // 30: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	68, // 31: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	24, // 32: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	69, // 33: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	70, // 34: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	71, // 35: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	72, // 36: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	9,  // 37: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	15, // 38: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	66, // 39: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	66, // 40: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	66, // 41: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	73, // 42: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	35, // 43: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	74, // 44: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	66, // 45: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	42, // 46: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	75, // 47: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	76, // 48: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	77, // 49: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	78, // 50: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	78, // 51: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	64, // 52: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	14, // 53: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -3947,16 +4276,18 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Waiting)(nil),
 		(*QueryRequest_Standings)(nil),
 		(*QueryRequest_Workflow)(nil),
+		(*QueryRequest_Calls)(nil),
+		(*QueryRequest_Key)(nil),
 	}
 	file_messages_peer_proto_msgTypes[10].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[44].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[48].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

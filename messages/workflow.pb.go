@@ -86,6 +86,7 @@ type WorkflowState struct {
 	Pinned        uint64                 `protobuf:"varint,14,opt,name=pinned,proto3" json:"pinned,omitempty"`                 // as in StartWorkflow
 	Keeps         bool                   `protobuf:"varint,13,opt,name=keeps,proto3" json:"keeps,omitempty"`                   // something of it was ever open that has keys of its own: lists, alarms, what is held back
 	Again         []byte                 `protobuf:"bytes,15,opt,name=again,proto3" json:"again,omitempty"`                    // id of the latest workflow, or call, that runs it again
+	Tallies       bool                   `protobuf:"varint,16,opt,name=tallies,proto3" json:"tallies,omitempty"`               // its maps count their members by outcome; from LevelTallies on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -225,6 +226,13 @@ func (x *WorkflowState) GetAgain() []byte {
 	return nil
 }
 
+func (x *WorkflowState) GetTallies() bool {
+	if x != nil {
+		return x.Tallies
+	}
+	return false
+}
+
 // Alarm is when a part's time is over.
 type Alarm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -299,6 +307,7 @@ type OpenList struct {
 	Size          uint64                 `protobuf:"varint,8,opt,name=size,proto3" json:"size,omitempty"`          // bytes of the list that the ended members make; 0: they are not counted
 	Splitting     *Splitting             `protobuf:"bytes,9,opt,name=splitting,proto3" json:"splitting,omitempty"` // of a map over a large value
 	Joining       *Joining               `protobuf:"bytes,10,opt,name=joining,proto3" json:"joining,omitempty"`    // all members have ended, and their list takes several commands
+	Outcomes      *Outcomes              `protobuf:"bytes,11,opt,name=outcomes,proto3" json:"outcomes,omitempty"`  // of a map in a workflow with tallies; unset: all ended members ran and finished
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -403,6 +412,90 @@ func (x *OpenList) GetJoining() *Joining {
 	return nil
 }
 
+func (x *OpenList) GetOutcomes() *Outcomes {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+// Outcomes counts the ended members of a map, except those that ran and finished.
+type Outcomes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Taken         uint32                 `protobuf:"varint,1,opt,name=taken,proto3" json:"taken,omitempty"` // a rerun reused their results
+	Failed        uint32                 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	Cancelled     uint32                 `protobuf:"varint,3,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	Expired       uint32                 `protobuf:"varint,4,opt,name=expired,proto3" json:"expired,omitempty"`
+	Failures      []uint32               `protobuf:"varint,5,rep,packed,name=failures,proto3" json:"failures,omitempty"` // the lowest indexes of failed and expired members, at most 10
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outcomes) Reset() {
+	*x = Outcomes{}
+	mi := &file_messages_workflow_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outcomes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outcomes) ProtoMessage() {}
+
+func (x *Outcomes) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_workflow_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outcomes.ProtoReflect.Descriptor instead.
+func (*Outcomes) Descriptor() ([]byte, []int) {
+	return file_messages_workflow_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Outcomes) GetTaken() uint32 {
+	if x != nil {
+		return x.Taken
+	}
+	return 0
+}
+
+func (x *Outcomes) GetFailed() uint32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *Outcomes) GetCancelled() uint32 {
+	if x != nil {
+		return x.Cancelled
+	}
+	return 0
+}
+
+func (x *Outcomes) GetExpired() uint32 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *Outcomes) GetFailures() []uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return nil
+}
+
 // Splitting is how far a large list has been read: once to count its elements, and again as they begin.
 type Splitting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -420,7 +513,7 @@ type Splitting struct {
 
 func (x *Splitting) Reset() {
 	*x = Splitting{}
-	mi := &file_messages_workflow_proto_msgTypes[4]
+	mi := &file_messages_workflow_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +525,7 @@ func (x *Splitting) String() string {
 func (*Splitting) ProtoMessage() {}
 
 func (x *Splitting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[4]
+	mi := &file_messages_workflow_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +538,7 @@ func (x *Splitting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Splitting.ProtoReflect.Descriptor instead.
 func (*Splitting) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{4}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Splitting) GetCounted() bool {
@@ -517,7 +610,7 @@ type Joining struct {
 
 func (x *Joining) Reset() {
 	*x = Joining{}
-	mi := &file_messages_workflow_proto_msgTypes[5]
+	mi := &file_messages_workflow_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +622,7 @@ func (x *Joining) String() string {
 func (*Joining) ProtoMessage() {}
 
 func (x *Joining) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[5]
+	mi := &file_messages_workflow_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +635,7 @@ func (x *Joining) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Joining.ProtoReflect.Descriptor instead.
 func (*Joining) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{5}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Joining) GetValue() []byte {
@@ -585,7 +678,7 @@ type FormerCodes struct {
 
 func (x *FormerCodes) Reset() {
 	*x = FormerCodes{}
-	mi := &file_messages_workflow_proto_msgTypes[6]
+	mi := &file_messages_workflow_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +690,7 @@ func (x *FormerCodes) String() string {
 func (*FormerCodes) ProtoMessage() {}
 
 func (x *FormerCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[6]
+	mi := &file_messages_workflow_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +703,7 @@ func (x *FormerCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerCodes.ProtoReflect.Descriptor instead.
 func (*FormerCodes) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{6}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FormerCodes) GetCodes() []*FormerCode {
@@ -638,7 +731,7 @@ type FormerCode struct {
 
 func (x *FormerCode) Reset() {
 	*x = FormerCode{}
-	mi := &file_messages_workflow_proto_msgTypes[7]
+	mi := &file_messages_workflow_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +743,7 @@ func (x *FormerCode) String() string {
 func (*FormerCode) ProtoMessage() {}
 
 func (x *FormerCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_workflow_proto_msgTypes[7]
+	mi := &file_messages_workflow_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +756,7 @@ func (x *FormerCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerCode.ProtoReflect.Descriptor instead.
 func (*FormerCode) Descriptor() ([]byte, []int) {
-	return file_messages_workflow_proto_rawDescGZIP(), []int{7}
+	return file_messages_workflow_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FormerCode) GetUntil() uint64 {
@@ -686,7 +779,7 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\n" +
 	"\x17messages/workflow.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\",\n" +
 	"\x05Parts\x12#\n" +
-	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xe6\x02\n" +
+	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\x80\x03\n" +
 	"\rWorkflowState\x12\x12\n" +
 	"\x04tree\x18\x01 \x01(\x04R\x04tree\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\rR\x04root\x12\x12\n" +
@@ -703,11 +796,12 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\x03old\x18\f \x01(\x04R\x03old\x12\x16\n" +
 	"\x06pinned\x18\x0e \x01(\x04R\x06pinned\x12\x14\n" +
 	"\x05keeps\x18\r \x01(\bR\x05keeps\x12\x14\n" +
-	"\x05again\x18\x0f \x01(\fR\x05again\"E\n" +
+	"\x05again\x18\x0f \x01(\fR\x05again\x12\x18\n" +
+	"\atallies\x18\x10 \x01(\bR\atallies\"E\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06rested\x18\x02 \x01(\x03R\x06rested\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\x03R\x05limit\"\x9f\x02\n" +
+	"\x05limit\x18\x03 \x01(\x03R\x05limit\"\xce\x02\n" +
 	"\bOpenList\x12\x18\n" +
 	"\amembers\x18\x01 \x01(\rR\amembers\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\rR\x04next\x12\x12\n" +
@@ -719,7 +813,14 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\x04size\x18\b \x01(\x04R\x04size\x120\n" +
 	"\tsplitting\x18\t \x01(\v2\x12.flow.v1.SplittingR\tsplitting\x12*\n" +
 	"\ajoining\x18\n" +
-	" \x01(\v2\x10.flow.v1.JoiningR\ajoining\"\xd9\x01\n" +
+	" \x01(\v2\x10.flow.v1.JoiningR\ajoining\x12-\n" +
+	"\boutcomes\x18\v \x01(\v2\x11.flow.v1.OutcomesR\boutcomes\"\x8c\x01\n" +
+	"\bOutcomes\x12\x14\n" +
+	"\x05taken\x18\x01 \x01(\rR\x05taken\x12\x16\n" +
+	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1c\n" +
+	"\tcancelled\x18\x03 \x01(\rR\tcancelled\x12\x18\n" +
+	"\aexpired\x18\x04 \x01(\rR\aexpired\x12\x1a\n" +
+	"\bfailures\x18\x05 \x03(\rR\bfailures\"\xd9\x01\n" +
 	"\tSplitting\x12\x18\n" +
 	"\acounted\x18\x01 \x01(\bR\acounted\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x18\n" +
@@ -755,32 +856,34 @@ func file_messages_workflow_proto_rawDescGZIP() []byte {
 	return file_messages_workflow_proto_rawDescData
 }
 
-var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_messages_workflow_proto_goTypes = []any{
 	(*Parts)(nil),         // 0: flow.v1.Parts
 	(*WorkflowState)(nil), // 1: flow.v1.WorkflowState
 	(*Alarm)(nil),         // 2: flow.v1.Alarm
 	(*OpenList)(nil),      // 3: flow.v1.OpenList
-	(*Splitting)(nil),     // 4: flow.v1.Splitting
-	(*Joining)(nil),       // 5: flow.v1.Joining
-	(*FormerCodes)(nil),   // 6: flow.v1.FormerCodes
-	(*FormerCode)(nil),    // 7: flow.v1.FormerCode
-	(*Part)(nil),          // 8: flow.v1.Part
-	(*Rerun)(nil),         // 9: flow.v1.Rerun
-	(*Code)(nil),          // 10: flow.v1.Code
+	(*Outcomes)(nil),      // 4: flow.v1.Outcomes
+	(*Splitting)(nil),     // 5: flow.v1.Splitting
+	(*Joining)(nil),       // 6: flow.v1.Joining
+	(*FormerCodes)(nil),   // 7: flow.v1.FormerCodes
+	(*FormerCode)(nil),    // 8: flow.v1.FormerCode
+	(*Part)(nil),          // 9: flow.v1.Part
+	(*Rerun)(nil),         // 10: flow.v1.Rerun
+	(*Code)(nil),          // 11: flow.v1.Code
 }
 var file_messages_workflow_proto_depIdxs = []int32{
-	8,  // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
-	9,  // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
-	4,  // 2: flow.v1.OpenList.splitting:type_name -> flow.v1.Splitting
-	5,  // 3: flow.v1.OpenList.joining:type_name -> flow.v1.Joining
-	7,  // 4: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
-	10, // 5: flow.v1.FormerCode.code:type_name -> flow.v1.Code
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	9,  // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
+	10, // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
+	5,  // 2: flow.v1.OpenList.splitting:type_name -> flow.v1.Splitting
+	6,  // 3: flow.v1.OpenList.joining:type_name -> flow.v1.Joining
+	4,  // 4: flow.v1.OpenList.outcomes:type_name -> flow.v1.Outcomes
+	8,  // 5: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
+	11, // 6: flow.v1.FormerCode.code:type_name -> flow.v1.Code
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_messages_workflow_proto_init() }
@@ -796,7 +899,7 @@ func file_messages_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_workflow_proto_rawDesc), len(file_messages_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

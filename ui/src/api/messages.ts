@@ -354,6 +354,7 @@ export interface ListCallsRequest {
   awaiting?: boolean;
   since?: string;
   until?: string;
+  noTotal?: boolean;
 }
 
 export interface Sight {
