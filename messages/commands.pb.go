@@ -3436,12 +3436,16 @@ func (x *EndedStep) GetTaken() bool {
 // target is full, or that it has room again. While it is full, none of the
 // sources' calls is leased.
 type Throttle struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Target        string                 `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`   // socket id
-	Sources       []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"` // socket ids
-	Full          bool                   `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Target  string                 `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`   // socket id
+	Sources []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"` // socket ids
+	Full    bool                   `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`
+	// Changes to the set of runs that are exempt from the target's backpressure, as tracking ids.
+	// A command that has either of these leaves the backpressure itself unchanged.
+	Exempt         [][]byte `protobuf:"bytes,4,rep,name=exempt,proto3" json:"exempt,omitempty"`
+	NoLongerExempt [][]byte `protobuf:"bytes,5,rep,name=no_longer_exempt,json=noLongerExempt,proto3" json:"no_longer_exempt,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Throttle) Reset() {
@@ -3495,8 +3499,22 @@ func (x *Throttle) GetFull() bool {
 	return false
 }
 
-// PutChunk keeps a part of a large value, until ten minutes after nothing names
-// the value by its reference any more. One that is known changes nothing.
+func (x *Throttle) GetExempt() [][]byte {
+	if x != nil {
+		return x.Exempt
+	}
+	return nil
+}
+
+func (x *Throttle) GetNoLongerExempt() [][]byte {
+	if x != nil {
+		return x.NoLongerExempt
+	}
+	return nil
+}
+
+// PutChunk stores one chunk of a large value. The sender then has ten minutes to
+// use the value by its reference. A chunk that is already stored is not written again.
 type PutChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`      // of the whole value: see Reference in value.go
@@ -8784,11 +8802,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05error\x18\x05 \x01(\v2\x10.flow.v1.FailureR\x05error\x12*\n" +
 	"\x04next\x18\x06 \x01(\v2\x16.flow.v1.StartWorkflowR\x04next\x12\x16\n" +
 	"\x06brings\x18\a \x03(\fR\x06brings\x12\x14\n" +
-	"\x05taken\x18\b \x01(\bR\x05taken:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"^\n" +
+	"\x05taken\x18\b \x01(\bR\x05taken:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"\xa0\x01\n" +
 	"\bThrottle\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x18\n" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +
-	"\x04full\x18\x03 \x01(\bR\x04full:\f\x8a\xb5\x18\b\b\x0f\x10\x01\x18\x00 \x01\"\x8a\x01\n" +
+	"\x04full\x18\x03 \x01(\bR\x04full\x12\x16\n" +
+	"\x06exempt\x18\x04 \x03(\fR\x06exempt\x12(\n" +
+	"\x10no_longer_exempt\x18\x05 \x03(\fR\x0enoLongerExempt:\f\x8a\xb5\x18\b\b\x0f\x10\x01\x18\x00 \x01\"\x8a\x01\n" +
 	"\bPutChunk\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x14\n" +

@@ -211,3 +211,11 @@ const LevelWorkflowRetention = 9
 
 // LevelKeyScopes is the first level at which an idempotency key can be used once in each KeyScope.
 const LevelKeyScopes = 9
+
+// LevelExemptRuns is the level from which a full gate input does not apply backpressure to the runs
+// that already wait at the gate.
+const LevelExemptRuns = 9
+
+// LevelReleasedValues is the level from which a large value that has lost its last reference is
+// deleted within seconds, and does not count toward the limit on unfinished uploads.
+const LevelReleasedValues = 9
