@@ -200,8 +200,8 @@ func TestOnlyTestsServeTheAPIInMemory(t *testing.T) {
 func TestSharedPackagesOfTheAPIKnowNoService(t *testing.T) {
 	for _, p := range list(t, "./internal/api/...") {
 		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "internal/api"), "/")
-		if slices.Contains([]string{"", "connections", "apitest"}, name) || slices.Contains(servicesOfTheAPI, name) {
-			continue // connections serves single calls, and apitest the whole API to tests
+		if slices.Contains([]string{"", "apitest"}, name) || slices.Contains(servicesOfTheAPI, name) {
+			continue // apitest serves the whole API to tests
 		}
 		for _, imported := range p.Imports {
 			if to := (pkg{ImportPath: imported}).short(); to == "internal/api" || slices.Contains(servicesOfTheAPI, strings.TrimPrefix(to, "internal/api/")) {

@@ -134,8 +134,7 @@ type lane struct {
 	compose messagesconnect.ComposeClient
 	tables  messagesconnect.TablesClient
 
-	straight *straight // nil: there is no such way
-	convoys  convoys
+	convoys convoys
 }
 
 // New makes a client. It connects to nobody yet.
@@ -260,7 +259,6 @@ func (c *Client) newNode(address string) *node {
 		connect.WithReadMaxBytes(MaxMessage),
 		connect.WithAcceptCompression("gzip", nil, nil), // nodes are near: compressing costs more than it saves
 	}
-	straight := newStraight(n.singles, urlOf(address), c.options.states())
 	for _, t := range c.transport {
 		h := &http.Client{Transport: unaries{n.singles, wholeFrames{t}}}
 		l := &lane{
@@ -271,8 +269,6 @@ func (c *Client) newNode(address string) *node {
 			flows:   messagesconnect.NewWorkflowsClient(h, urlOf(address), options...),
 			compose: messagesconnect.NewComposeClient(h, urlOf(address), options...),
 			tables:  messagesconnect.NewTablesClient(h, urlOf(address), options...),
-
-			straight: straight,
 		}
 		l.convoys.open, l.convoys.closed = l.tasks.Stream, c.options.Apart
 		n.lanes = append(n.lanes, l)

@@ -25,7 +25,6 @@ type single struct {
 	presence *presence
 	r        *bufio.Reader
 	since    time.Time // when it became idle
-	straight bool      // nothing but single calls went over it
 
 	there func() error // says whether who waits should go on
 	heard int          // bytes of the answer under way
@@ -71,34 +70,12 @@ func (c *single) answer(request []byte) (*http.Response, error) {
 	if _, err := c.Write(request); err != nil {
 		return nil, err
 	}
-	if response, err := readPlain(c.r); response != nil || err != nil {
-		return response, err
-	}
 	for {
 		response, err := http.ReadResponse(c.r, nil)
 		if err != nil || response.StatusCode >= http.StatusOK || response.StatusCode == http.StatusSwitchingProtocols {
 			return response, err
 		}
 		// An answer below 200 says that there will be one.
-	}
-}
-
-// Write waits, too: a large request needs a node that reads it. A small one is taken at once.
-func (c *single) Write(b []byte) (written int, err error) {
-	if len(b) <= singleBytes {
-		return c.Conn.Write(b)
-	}
-	defer func() { _ = c.SetWriteDeadline(time.Time{}) }()
-	for {
-		_ = c.SetWriteDeadline(time.Now().Add(quietFor)) // if it is closed Write says so
-		n, err := c.Conn.Write(b[written:])
-		written += n
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
-			return written, err
-		}
-		if err := c.there(); err != nil {
-			return written, err
-		}
 	}
 }
 

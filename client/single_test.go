@@ -94,25 +94,6 @@ func TestWhatAnAnswerLeavesOfItsConnection(t *testing.T) {
 	}
 }
 
-// TestSingleCallsHaveConnectionsOfTheirOwn: where anything else has come, the node reads all by net/http.
-func TestSingleCallsHaveConnectionsOfTheirOwn(t *testing.T) {
-	s, dialled := answering(t, nil, plain, plain, plain, plain)
-	call := func() {
-		c, _ := s.take(true)
-		response, _, err := s.send(t.Context(), c, true, []byte("POST /x HTTP/1.1\r\nHost: node\r\nContent-Length: 7\r\n\r\nrequest"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, _ = io.Copy(io.Discard, response.Body)
-		_ = response.Body.Close()
-	}
-	for i, request := range []func(){func() { _, _ = post(s) }, call, func() { _, _ = post(s) }, call} {
-		if request(); *dialled != min(i+1, 2) {
-			t.Errorf("after %d requests, of two kinds in turn, there are %d connections", i+1, *dialled)
-		}
-	}
-}
-
 // TestHalfAnAnswerIsNone: the node may have carried out the request.
 func TestHalfAnAnswerIsNone(t *testing.T) {
 	s, dialled := answering(t, nil, plain, "HTTP/1.1 200 OK\r\nConte")
@@ -134,8 +115,8 @@ func TestASilentConnectionIsGivenUpWithItsNode(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
-			c, _ := s.take(false)
-			response, _, err := s.send(ctx, c, false, []byte("POST /x HTTP/1.1\r\nHost: node\r\nContent-Length: 7\r\n\r\nrequest"))
+			c, _ := s.take()
+			response, _, err := s.send(ctx, c, []byte("POST /x HTTP/1.1\r\nHost: node\r\nContent-Length: 7\r\n\r\nrequest"))
 			if err != nil {
 				t.Fatal(err)
 			}

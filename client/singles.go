@@ -44,21 +44,15 @@ func newSingles(url string, dial dialer, over http.RoundTripper) *singles {
 }
 
 // take gives an idle connection, or with nil the place for a new one. send leaves it.
-//
-// straight: it is for a single call. A node reads those by a short way, until anything else comes
-// over their connection: so they have connections of their own.
-func (s *singles) take(straight bool) (c *single, ok bool) {
+func (s *singles) take() (c *single, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	full := s.refused || s.count >= mostSingles
-	for at, c := range slices.Backward(s.idle) {
-		if c.straight == straight || full {
-			s.idle = slices.Delete(s.idle, at, at+1)
-			c.straight = c.straight && straight
-			return c, true
-		}
+	if last := len(s.idle) - 1; last >= 0 {
+		c = s.idle[last]
+		s.idle = slices.Delete(s.idle, last, last+1)
+		return c, true
 	}
-	if full {
+	if s.refused || s.count >= mostSingles {
 		return nil, false
 	}
 	s.count++
@@ -69,7 +63,7 @@ func (s *singles) take(straight bool) (c *single, ok bool) {
 // it that it is carried out once. shared says that one which failed is to go over HTTP/2: this
 // process has no room for another connection, or the first that ever went this way failed, and
 // maybe what is there understands HTTP/2 alone.
-func (s *singles) send(ctx context.Context, c *single, straight bool, request []byte) (response *http.Response, shared bool, err error) {
+func (s *singles) send(ctx context.Context, c *single, request []byte) (response *http.Response, shared bool, err error) {
 	if c != nil {
 		response, err = c.exchange(ctx, request, s.leave)
 		if err == nil || ctx.Err() != nil || c.heard > 0 || errors.Is(err, errAbsent) {
@@ -82,7 +76,6 @@ func (s *singles) send(ctx context.Context, c *single, straight bool, request []
 		return nil, isFull(err), s.failed(ctx, err)
 	}
 	c = newSingle(conn, s.presence)
-	c.straight = straight
 	response, err = c.exchange(ctx, request, s.leave)
 	if err == nil {
 		s.mu.Lock()

@@ -59,7 +59,7 @@ func TestRequestsTakeTurnsOnConnectionsOfTheirOwn(t *testing.T) {
 func TestLargeRequestsGoOverHTTP2(t *testing.T) {
 	a := start(t, newNetwork())
 	c := connectTo(t, client.Options{Apart: true}, a)
-	for _, size := range []int{2 << 20, messages.MostStraight} {
+	for _, size := range []int{2 << 20, 32 << 10} {
 		text := strings.Repeat("x", size)
 		call, err := c.Run(within(t, 10*time.Second), "echo", text)
 		if err != nil || call.GetResult() != `"`+text+`"` {
@@ -96,7 +96,7 @@ func TestRequestsGoOverHTTP2WhenNoMoreFilesMayBeOpened(t *testing.T) {
 	n := newNetwork()
 	a := start(t, n)
 	c := connectTo(t, o, a)
-	if _, err := c.Run(within(t, 10*time.Second), "echo", strings.Repeat("x", messages.MostStraight)); err != nil {
+	if _, err := c.Run(within(t, 10*time.Second), "echo", strings.Repeat("x", 32<<10)); err != nil {
 		t.Fatal(err) // over HTTP/2, to which one file has gone now
 	}
 	all := make(chan struct{})

@@ -24,7 +24,7 @@ func (u unaries) RoundTrip(r *http.Request) (*http.Response, error) {
 	if u.singles == nil || !goesSingle(r) {
 		return u.shared.RoundTrip(r)
 	}
-	c, ok := u.singles.take(false)
+	c, ok := u.singles.take()
 	if !ok {
 		return u.shared.RoundTrip(r)
 	}
@@ -33,7 +33,7 @@ func (u unaries) RoundTrip(r *http.Request) (*http.Response, error) {
 		u.singles.leave(c)
 		return nil, err
 	}
-	response, shared, err := u.singles.send(r.Context(), c, false, request.Bytes())
+	response, shared, err := u.singles.send(r.Context(), c, request.Bytes())
 	if err == nil {
 		response.Request = r
 	}

@@ -1,7 +1,6 @@
 package api_test
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"compress/gzip"
@@ -9,10 +8,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -39,7 +36,7 @@ func outcome(status string) string {
 // formsOf gives the ways in which a method is asked.
 func formsOf(method protoreflect.MethodDescriptor) []string {
 	if method.Name() == "Run" {
-		return []string{"JSON", "Connect", "gRPC", "single call", "stream"}
+		return []string{"JSON", "Connect", "gRPC", "stream"}
 	}
 	return []string{"JSON", "Connect", "gRPC"}
 }
@@ -53,8 +50,6 @@ func (s *guarded) askAs(form string, method protoreflect.MethodDescriptor, reque
 	switch {
 	case form == "stream":
 		return s.inStream(request, token)
-	case form == "single call":
-		return s.singleCall(path, body, token)
 	case form == "gRPC":
 		return s.framed(path, "application/grpc+proto", body, token)
 	case method.IsStreamingServer() || method.IsStreamingClient():
@@ -84,7 +79,7 @@ func (s *guarded) encoded(method protoreflect.MethodDescriptor, request string) 
 	return message
 }
 
-// send sends a request over HTTP/1.1 or HTTP/2, past the fast path.
+// send sends a request over HTTP/1.1 or HTTP/2.
 func (s *guarded) send(protocol, method, url, contentType string, body []byte, token string) *http.Response {
 	r, err := http.NewRequestWithContext(s.Within(), method, url, bytes.NewReader(body))
 	if err != nil {
@@ -92,7 +87,6 @@ func (s *guarded) send(protocol, method, url, contentType string, body []byte, t
 	}
 	r.Header.Set("Content-Type", contentType)
 	r.Header.Set("Flow-User", "admin") // proves nothing
-	r.Header.Set("Unknown-To-The-Fast-Path", "1")
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -125,26 +119,6 @@ func (s *guarded) framed(path, contentType string, message []byte, token string)
 		}
 	}
 	return fmt.Sprintf("grpc %d", end.Error.Code)
-}
-
-// singleCall asks as the Go client does one call at a time, which the fast path answers.
-func (s *guarded) singleCall(path string, body []byte, token string) string {
-	conn, err := net.Dial("tcp", strings.TrimPrefix(s.URL, "http://"))
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	defer conn.Close()
-	head := "Flow-User: admin\r\n"
-	if token != "" {
-		head += "Authorization: Bearer " + token + "\r\n"
-	}
-	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: %s\r\nConnect-Protocol-Version: 1\r\nContent-Type: application/proto\r\n%sContent-Length: %d\r\n\r\n%s",
-		path, conn.RemoteAddr(), head, len(body), body)
-	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	return strconv.Itoa(response.StatusCode)
 }
 
 // inStream runs one call in a stream.

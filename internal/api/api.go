@@ -19,7 +19,6 @@ import (
 	"github.com/elasticcode/flow/internal/api/bulk"
 	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/compose"
-	"github.com/elasticcode/flow/internal/api/connections"
 	"github.com/elasticcode/flow/internal/api/endpoints"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/letters"
@@ -94,7 +93,6 @@ type (
 // API is the whole API. Serve serves it.
 type API struct {
 	http.Handler
-	fastPath    *connections.FastPath
 	guard       *guard.Guard
 	tasks       *tasks.Service
 	connections int // Config.Connections
@@ -165,7 +163,6 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	known := guard.Identify(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux))))
 	return &API{
 		Handler:     onLargeStack(drained(letPages(config.Pages, config.hosts(), paths, guardBrowsers(config.hosts(), known), known))),
-		fastPath:    connections.NewFastPath(tasks, running, guard, memory, errors, config.Logger),
 		guard:       guard,
 		tasks:       tasks,
 		connections: config.Connections,

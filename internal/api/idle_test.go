@@ -112,9 +112,8 @@ func (s *small) come(ask func(*testing.T, net.Conn) func() error) *user {
 
 // kinds are the ways in which a connection is served.
 var kinds = map[string]func(*testing.T, net.Conn) func() error{
-	"single calls": func(t *testing.T, conn net.Conn) func() error { return plainly(conn, singleCall(t)) },
-	"HTTP/1.1":     func(t *testing.T, conn net.Conn) func() error { return plainly(conn, singleCall(t, "Accept: */*")) },
-	"HTTP/2":       shared,
+	"HTTP/1.1": func(t *testing.T, conn net.Conn) func() error { return plainly(conn, singleCall(t)) },
+	"HTTP/2":   shared,
 }
 
 func plainly(conn net.Conn, request []byte) func() error {
@@ -292,7 +291,7 @@ func TestWhoHasSentTwoRequestsTogetherStays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serveTwo(t)
 		first := s.come(func(t *testing.T, conn net.Conn) func() error {
-			r, one := bufio.NewReader(conn), singleCall(t, "Accept: */*")
+			r, one := bufio.NewReader(conn), singleCall(t)
 			return func() error {
 				if _, err := conn.Write(slices.Concat(one, one)); err != nil {
 					return err
@@ -311,8 +310,8 @@ func TestWhoHasSentTwoRequestsTogetherStays(t *testing.T) {
 		}
 		ask(first)
 		s.answer(1)
-		ask(s.come(kinds["single calls"]))
-		ask(s.come(kinds["single calls"]))
+		ask(s.come(kinds["HTTP/1.1"]))
+		ask(s.come(kinds["HTTP/1.1"]))
 		if first.ended.Load() {
 			t.Error("it made way while it waited for its answer")
 		}
@@ -321,13 +320,13 @@ func TestWhoHasSentTwoRequestsTogetherStays(t *testing.T) {
 	})
 }
 
-// singleCall is a request as the Go client writes it, with more lines in its header.
-func singleCall(t testing.TB, lines ...string) []byte {
+// singleCall is a request as the Go client writes it.
+func singleCall(t testing.TB) []byte {
 	t.Helper()
 	body, err := proto.Marshal(&messages.RunRequest{Socket: "sample.add"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	head := append([]string{"POST /flow.v1.Tasks/Run HTTP/1.1", "Host: 127.0.0.1:7460", "Connect-Protocol-Version: 1", "Content-Type: application/proto"}, lines...)
+	head := []string{"POST /flow.v1.Tasks/Run HTTP/1.1", "Host: 127.0.0.1:7460", "Connect-Protocol-Version: 1", "Content-Type: application/proto"}
 	return fmt.Appendf(nil, "%s\r\nContent-Length: %d\r\n\r\n%s", strings.Join(head, "\r\n"), len(body), body)
 }

@@ -59,7 +59,7 @@ func TestAnothersKeyGivesNoResult(t *testing.T) {
 		s.answers(tokenOf("right"), row[0], row[1], http.StatusConflict, "send it with another key")
 	}
 	run := messages.File_messages_api_proto.Services().ByName("Tasks").Methods().ByName("Run")
-	for form, want := range map[string]string{"single call": "409", "stream": "grpc 6"} {
+	for form, want := range map[string]string{"Connect": "409", "stream": "grpc 6"} {
 		if got := s.askAs(form, run, one, tokenOf("right")); got != want {
 			t.Errorf("%s: %s, want %s", form, got, want)
 		}

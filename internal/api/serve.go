@@ -27,7 +27,7 @@ const (
 // client that takes no answer meanwhile loses its connection.
 func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Logger) error {
 	requests, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	connected := connections.Listen(requests, listener, a.fastPath, a.connections)
+	connected := connections.Listen(requests, listener, a.connections)
 	defer connected.Wait()
 	defer stop(nil)
 	server := &http.Server{

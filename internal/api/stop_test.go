@@ -8,8 +8,6 @@ import (
 	"net/http"
 	"testing"
 	"testing/synctest"
-
-	"github.com/elasticcode/flow/internal/api/connections"
 )
 
 // one is a listener of one connection.
@@ -50,7 +48,7 @@ func TestClientThatTakesNoAnswerDoesNotKeepANode(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		stopped := make(chan error, 1)
 		go func() {
-			stopped <- (&API{Handler: handler, fastPath: new(connections.FastPath)}).Serve(ctx, l, slog.New(slog.DiscardHandler))
+			stopped <- (&API{Handler: handler}).Serve(ctx, l, slog.New(slog.DiscardHandler))
 		}()
 		if _, err := io.WriteString(client, "GET / HTTP/1.1\r\nHost: node\r\n\r\n"); err != nil {
 			t.Fatal(err)

@@ -67,9 +67,6 @@ func (t *traffic) write(w io.Writer, b []byte) (written int, err error) {
 	}
 }
 
-// Send writes to the client, and notes whether it takes that.
-func (p *Client) Send(w io.Writer, b []byte) (int, error) { return p.out.write(w, b) }
-
 // watchReads gives the client up when it sends nothing of what the node waits for. Stop it.
 func (p *Client) watchReads() (stop func()) { return p.watch(&p.in, p.deadlines.SetReadDeadline) }
 

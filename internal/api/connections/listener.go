@@ -1,11 +1,12 @@
-// Package connections takes the connections of clients. It bounds how many are open, serves single
-// calls of the Go client itself (fastpath.go), and hands all others to net/http.
+// Package connections accepts client connections for net/http. It limits how many are open, and
+// evicts the longest-idle one when the limit is reached.
 package connections
 
 import (
 	"context"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 )
@@ -18,18 +19,20 @@ const (
 	StopTimeout   = 5 * time.Second // for answers under way when the node stops
 )
 
-// Listener is where connections come in. Whoever sends nothing but single calls, one at a time, is
-// served here; once anything else comes on a connection, it is net/http's.
+// firstBytes is the size of the first read. Most requests fit in it.
+const firstBytes = 4 << 10
+
+// Listener limits the open connections. It passes each one to net/http once its first bytes
+// show which HTTP version the client speaks.
 type Listener struct {
 	net.Listener
-	ctx      context.Context // of the requests that are served here
-	straight *FastPath
-	all      *connections
+	ctx context.Context // closes connections that have not sent a request yet
+	all *connections
 
 	come   chan accepted
 	closed chan struct{}
 	once   sync.Once
-	inside sync.WaitGroup // connections that are served here
+	inside sync.WaitGroup // the accept loop, and connections that wait for their first bytes
 }
 
 // accepted is what net/http gets from the listener.
@@ -38,10 +41,10 @@ type accepted struct {
 	err  error
 }
 
-// Listen lets connections in. requests is the context of what they ask for: when it ends
-// they are answered, and closed.
-func Listen(requests context.Context, l net.Listener, s *FastPath, most int) *Listener {
-	d := &Listener{Listener: l, ctx: requests, straight: s, all: newConnections(most), come: make(chan accepted), closed: make(chan struct{})}
+// Listen accepts at most limit connections from l at a time. When ctx ends, it closes those
+// that have not sent a request yet.
+func Listen(ctx context.Context, l net.Listener, limit int) *Listener {
+	d := &Listener{Listener: l, ctx: ctx, all: newConnections(limit), come: make(chan accepted), closed: make(chan struct{})}
 	d.inside.Go(d.acceptAll)
 	return d
 }
@@ -63,9 +66,29 @@ func (d *Listener) acceptAll() {
 }
 
 func (d *Listener) serve(conn *connection) {
-	if rest := d.straight.serve(d.ctx, conn); rest != nil && !d.pass(accepted{conn: rest}) {
-		_ = rest.Close()
+	stop := context.AfterFunc(d.ctx, func() { _ = conn.Close() })
+	first, err := readFirst(conn)
+	if !stop() || err != nil || !d.pass(accepted{conn: handOver(conn, first)}) {
+		_ = conn.Close()
 	}
+}
+
+// readFirst reads enough of a new connection to tell HTTP/2 from HTTP/1.1.
+func readFirst(conn *connection) ([]byte, error) {
+	if err := conn.SetReadDeadline(time.Now().Add(HeaderTimeout)); err != nil {
+		return nil, err
+	}
+	first := make([]byte, firstBytes)
+	n, err := conn.await(first)
+	for err == nil && n < len(preface) && strings.HasPrefix(preface, string(first[:n])) {
+		var more int
+		more, err = conn.Read(first[n:])
+		n += more
+	}
+	if err != nil {
+		return nil, err
+	}
+	return first[:n], conn.SetReadDeadline(time.Time{})
 }
 
 // pass gives something to net/http, unless that does not come any more.
@@ -78,7 +101,7 @@ func (d *Listener) pass(c accepted) bool {
 	}
 }
 
-// Accept gives a connection that something else than a single call has come on.
+// Accept returns the next connection on which a request has begun.
 func (d *Listener) Accept() (net.Conn, error) {
 	select {
 	case c := <-d.come:
@@ -97,7 +120,7 @@ func (d *Listener) Close() (err error) {
 	return err
 }
 
-// Wait waits until no connection is served here any more.
+// Wait waits for the listener's goroutines to exit.
 func (d *Listener) Wait() { d.inside.Wait() }
 
 // httpConn is what Accept gives net/http.

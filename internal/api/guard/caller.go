@@ -22,7 +22,6 @@ import (
 type caller struct {
 	token   string           // flow_ID_SECRET; empty: known by a password, or by the operating system
 	local   bool             // with a worker's token: it comes from the user that the node runs as
-	from    *origin          // nil: the context of the request says it
 	opened  *messages.Object // the processor whose password they showed; nil: none
 	refused error            // why the password that they showed does not count
 

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +43,6 @@ func (g *Guard) refused(ctx context.Context, method string, err error) error {
 	user, address := "", ""
 	from, _ := ctx.Value(originKey{}).(*origin)
 	if c := known(ctx); c != nil {
-		from = cmp.Or(c.from, from)
 		if f := c.found.Load(); f != nil {
 			user = f.who.Name
 		}

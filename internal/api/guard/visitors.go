@@ -11,13 +11,11 @@ import (
 	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 const (
 	visitorsKept = 7 * 24 * time.Hour
-	maxVisitors  = 1000        // that a node remembers
-	visitPause   = time.Minute // between two notes of one connection's single calls
+	maxVisitors  = 1000 // that a node remembers
 )
 
 // visitors are those who use an open network without a token, and would need one if it were closed.
@@ -35,18 +33,6 @@ func (g *Guard) noteRequest(r *http.Request) {
 	path := r.URL.Path
 	if rule, _ := access.Of(path); g.config.Model != nil && !rule.Public() && !strings.HasPrefix(path, "/ui/") && !g.isFounder(r) {
 		g.visitors.note(visitor{hostOf(r.RemoteAddr), r.Header.Get(rpc.UserHeader), path}, g.config.Now())
-	}
-}
-
-// noteVisit is noteRequest for single calls.
-func (l *Lane) noteVisit(header http.Header) {
-	g := l.guard
-	if g.config.Model == nil || g.config.Founder != "" && l.origin.isOwn() {
-		return
-	}
-	if now := g.config.Now(); now.Sub(l.noted) >= visitPause {
-		l.noted = now
-		g.visitors.note(visitor{hostOf(l.origin.conn.RemoteAddr().String()), header.Get(rpc.UserHeader), messagesconnect.TasksRunProcedure}, now)
 	}
 }
 

@@ -1,0 +1,41 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// unread is a model that cannot be read.
+type unread struct{ backend.Model }
+
+func (unread) View(context.Context, func(kv.View, uint64) error) error {
+	return messages.Errorf(messages.Invalid, "read", "model", "it is closed")
+}
+
+func (unread) Changed() <-chan struct{} { return nil }
+
+// serveUnread serves an API over it until the test ends.
+func serveUnread(t *testing.T, connections int) (address string) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := api.New(api.Config{Connections: connections}, nil, unread{}, nil, nil)
+	ctx, stop := context.WithCancel(context.Background())
+	served := make(chan error, 1)
+	go func() { served <- a.Serve(ctx, l, slog.New(slog.DiscardHandler)) }()
+	t.Cleanup(func() {
+		stop()
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+	})
+	return l.Addr().String()
+}
