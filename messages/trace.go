@@ -1,8 +1,11 @@
 package messages
 
 import (
+	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -16,6 +19,13 @@ const (
 	spanBytes   = 8
 	sampled     = 1
 )
+
+// MaxTraceState is the longest tracestate that a call stores, in bytes. It is the size that W3C
+// Trace Context asks systems to propagate.
+const MaxTraceState = 512
+
+// TraceStateHeader is the header with the vendor-specific data of a trace.
+const TraceStateHeader = "Tracestate"
 
 // TraceHeader is the header that tells of a trace: https://www.w3.org/TR/trace-context/.
 const TraceHeader = "Traceparent"
@@ -38,13 +48,46 @@ func ParseTrace(field string, header http.Header) []byte {
 	return b
 }
 
-// Follows is the trace of a call that another one has caused.
-func Follows(trace []byte) []byte { return trace[:min(len(trace), traceKept)] }
+// WithTraceState appends the request's tracestate to a trace that ParseTrace returned. It ignores a
+// tracestate that is malformed, or that belongs to the traceparent of another trace.
+func WithTraceState(trace []byte, header http.Header) []byte {
+	values := header[TraceStateHeader]
+	if len(values) == 0 || len(trace) != traceOfSent || !bytes.HasPrefix(ParseTrace("", header), trace[:traceBytes]) {
+		return trace
+	}
+	var state []byte
+	for member := range strings.SplitSeq(strings.Join(values, ","), ",") {
+		if member = strings.Trim(member, " \t"); member == "" {
+			continue
+		}
+		key, value, _ := strings.Cut(member, "=")
+		if key == "" || value == "" || strings.ContainsFunc(member, func(r rune) bool { return r < ' ' || r > '~' }) {
+			return trace
+		}
+		if len(state)+len(member) <= MaxTraceState { // Members that do not fit are dropped whole.
+			state = append(append(state, member...), ',')
+		}
+	}
+	return slices.Concat(trace, bytes.TrimSuffix(state, []byte(",")))
+}
+
+// Follows returns the trace of a call that another call caused: the same trace without the sender's
+// span. If a tracestate follows that span, the span is zeroed instead of cut off. Traces have a
+// tracestate only from LevelTraceState on.
+func Follows(trace []byte) []byte {
+	if len(trace) <= traceOfSent {
+		return trace[:min(len(trace), traceKept)]
+	}
+	trace = bytes.Clone(trace)
+	clear(trace[traceKept:traceOfSent])
+	return trace
+}
 
 // Span is a call's place in its trace.
 type Span struct {
 	Trace, Span, Parent []byte // Parent is empty of the first
 	Sampled             bool   // whoever began the trace wants it to be told of
+	State               string // the W3C tracestate, or empty
 }
 
 // SpanOf gives a call's place in its trace.
@@ -59,8 +102,11 @@ func SpanOf(c *Call) Span {
 	if len(c.Trace) >= traceKept {
 		s.Trace, s.Sampled = c.Trace[:traceBytes], c.Trace[traceBytes]&sampled != 0
 	}
-	if len(c.Trace) == traceOfSent {
-		s.Parent = c.Trace[traceKept:]
+	if len(c.Trace) >= traceOfSent {
+		if sender := c.Trace[traceKept:traceOfSent]; binary.BigEndian.Uint64(sender) != 0 {
+			s.Parent = sender
+		}
+		s.State = string(c.Trace[traceOfSent:])
 	}
 	return s
 }

@@ -19,7 +19,7 @@ const (
 	S3         = "s3"
 )
 
-// Form is what people are told when an address is none.
+// Form lists the forms of an address. The model puts it into a reply, so its text must not change.
 const Form = "file:///DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST or s3://KEY@HOST/BUCKET"
 
 // Address is where a sink writes.
@@ -32,29 +32,43 @@ type Address struct {
 var names = map[string]string{"": Directory, "file": Directory, "postgres": PostgreSQL, "postgresql": PostgreSQL, "redis": Redis, "rediss": Redis, "s3": S3}
 
 // options are what may stand behind the ? of an address. PostgreSQL has its own, which its client reads.
-var options = map[string][]string{Directory: nil, Redis: {"prefix", "ttl"}, S3: {"region", "tls"}}
+var options = map[string][]string{Directory: nil, Redis: {"prefix", "ttl"}, S3: {"region", "tls", "endpoint"}}
 
-// secrets are options of PostgreSQL that hold one.
-var secrets = []string{"password", "sslpassword"}
+// Errors do not quote the address, which may contain a password.
+var (
+	errSyntax   = errors.New("the address is not understood")
+	errPassword = errors.New("its address has a password in it, which everybody would see")
+)
 
-// Parse reads an address. Its errors never say what stands in it: that may be a password.
+// Parse reads an address as a user writes it. Its errors never contain the address.
 func Parse(text string) (Address, error) {
-	u, err := url.Parse(text)
-	if err != nil {
-		return Address{}, errors.New("the address is not understood")
+	return ParseStored(expandBucket(text))
+}
+
+// ParseStored reads an address that Address.String returned in this or an earlier release. It
+// differs from Parse only for s3://NAME/PATH, where it takes NAME as a host and not as a bucket.
+func ParseStored(text string) (Address, error) {
+	u, err := url.Parse(standardPostgresURL(text))
+	if err != nil || u.Opaque != "" && names[u.Scheme] != "" {
+		return Address{}, errSyntax
 	}
 	a := Address{Kind: names[u.Scheme], URL: u}
 	if a.Kind == "" {
 		return a, fmt.Errorf("there is no kind of sink %q", u.Scheme)
 	}
-	if _, has := u.User.Password(); has || slices.ContainsFunc(secrets, u.Query().Has) {
-		return a, errors.New("its address has a password in it, which everybody would see")
+	if _, has := u.User.Password(); has {
+		return a, errPassword
 	}
-	if a.Kind != PostgreSQL {
-		for option := range u.Query() {
-			if !slices.Contains(options[a.Kind], option) {
-				return a, fmt.Errorf("its address has an option %q, which means nothing there", option)
-			}
+	if a.Kind == PostgreSQL {
+		_, err := a.PostgresParameters()
+		return a, err
+	}
+	if u.Query().Has("password") {
+		return a, errPassword
+	}
+	for option := range u.Query() {
+		if !slices.Contains(options[a.Kind], option) {
+			return a, fmt.Errorf("its address has an option %q, which means nothing there", option)
 		}
 	}
 	return a, a.check()
@@ -63,14 +77,12 @@ func Parse(text string) (Address, error) {
 func (a Address) check() error {
 	u := a.URL
 	switch {
+	case a.Kind == S3:
+		return a.checkBucket()
 	case a.Kind == Directory && (u.Host != "" || !path.IsAbs(u.Path) || path.Clean(u.Path) == "/"):
 		return errors.New("a directory is given from the root on, as file:///DIRECTORY")
-	case a.Kind != Directory && u.Hostname() == "":
+	case a.Kind == Redis && u.Hostname() == "":
 		return errors.New("its address names no host")
-	case a.Kind == PostgreSQL && (u.User.Username() == "" || strings.Trim(u.Path, "/") == ""):
-		return errors.New("its address lacks a user or a database")
-	case a.Kind == S3 && strings.Trim(u.Path, "/") == "":
-		return errors.New("its address names no bucket")
 	}
 	if database := strings.Trim(u.Path, "/"); a.Kind == Redis && database != "" {
 		if _, err := strconv.ParseUint(database, 10, 16); err != nil {
@@ -78,6 +90,18 @@ func (a Address) check() error {
 		}
 	}
 	return nil
+}
+
+// UsesNodeIdentity reports whether a sink with this address may authenticate as the node: with its
+// AWS credentials or role, its PostgreSQL variables and files, or its user on a Unix socket.
+func (a Address) UsesNodeIdentity(hasSecret bool) bool {
+	switch a.Kind {
+	case PostgreSQL:
+		return !hasSecret || !a.selfContained()
+	case S3:
+		return !hasSecret && a.URL.Host == ""
+	}
+	return false
 }
 
 // Dir is the directory that an address names.
@@ -88,5 +112,9 @@ func (a Address) String() string {
 	if a.Kind == Directory {
 		return "file://" + a.Dir()
 	}
-	return a.URL.String()
+	u := *a.URL
+	if u.Host == "" && u.Path == "" {
+		u.Path = "/" // Otherwise net/url omits the slashes after the scheme.
+	}
+	return u.String()
 }

@@ -1,6 +1,7 @@
 package sinkurl_test
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -9,24 +10,35 @@ import (
 
 func TestAddresses(t *testing.T) {
 	for text, want := range map[string]string{ // what it is, or why it is none
-		"/var/results":                              "file:///var/results",
-		"file:///var/results/":                      "file:///var/results",
-		"postgresql://flow@db:5433/people":          "postgresql://flow@db:5433/people",
-		"redis://cache/2?prefix=a:":                 "redis://cache/2?prefix=a:",
-		"s3://KEY@store:9000/bucket/a?tls=false":    "s3://KEY@store:9000/bucket/a?tls=false",
-		"results":                                   "from the root on",
-		"file://host/results":                       "from the root on",
-		"/":                                         "from the root on",
-		"mysql://flow@db/people":                    `no kind of sink "mysql"`,
-		"postgres://db/people":                      "lacks a user",
-		"postgres://flow@db":                        "lacks a user or a database",
-		"postgres://flow:geheim@db/people":          "has a password in it",
-		"postgres://flow@db/people?password=geheim": "has a password in it",
-		"postgres://flow:geheim@db/pe%ople":         "not understood",
-		"redis://cache/people":                      "number of a database",
-		"redis://cache?user=geheim":                 `an option "user"`,
-		"s3://store":                                "names no bucket",
-		"s3:///bucket":                              "names no host",
+		"/var/results":                                 "file:///var/results",
+		"file:///var/results/":                         "file:///var/results",
+		"postgresql://flow@db:5433/people":             "postgresql://flow@db:5433/people",
+		"redis://cache/2?prefix=a:":                    "redis://cache/2?prefix=a:",
+		"s3://KEY@store:9000/bucket/a?tls=false":       "s3://KEY@store:9000/bucket/a?tls=false",
+		"results":                                      "from the root on",
+		"file://host/results":                          "from the root on",
+		"/":                                            "from the root on",
+		"mysql://flow@db/people":                       `no kind of sink "mysql"`,
+		"postgres://flow:geheim@db/people":             "has a password in it",
+		"postgres://flow@db/people?password=geheim":    "has a password in it",
+		"postgres://flow:geheim@db/pe%ople":            "not understood",
+		"redis://cache/people":                         "number of a database",
+		"redis://cache?user=geheim":                    `an option "user"`,
+		"postgres://flow@db/people?password=geheim;x":  "has a password in it",
+		"postgres://flow@db/people?%70assword=geheim":  "has a password in it",
+		"postgres://flow:geheim@%2Ftmp/people":         "has a password in it",
+		"postgres://flow@db/people?sslmode":            "not understood",
+		"postgres://%2Ftmp:5433/people":                "postgres:///people?host=%2Ftmp&port=5433",
+		"s3://bucket":                                  "s3:///bucket",
+		"s3://logs.example.com/a/b?region=eu-west-1":   "s3:///logs.example.com/a/b?region=eu-west-1",
+		"s3://store:9000/bucket":                       "s3://store:9000/bucket",
+		"s3://store/bucket?tls=false":                  "s3://store/bucket?tls=false",
+		"s3://10.0.0.7/bucket":                         "s3://10.0.0.7/bucket",
+		"s3://KEY@store":                               "names no bucket",
+		"s3://KEY@/bucket":                             "needs a host",
+		"s3://bucket?endpoint=store:9000":              "endpoint must be a URL",
+		"s3://bucket?endpoint=https://me:geheim@store": "has a password in it",
+		"s3://KEY@store/bucket?endpoint=https://other": "both a host and an endpoint",
 	} {
 		a, err := sinkurl.Parse(text)
 		if err == nil && a.String() != want || err != nil && !strings.Contains(err.Error(), want) {
@@ -34,6 +46,70 @@ func TestAddresses(t *testing.T) {
 		}
 		if err != nil && strings.Contains(err.Error(), "geheim") {
 			t.Errorf("%v tells the password", err)
+		}
+	}
+}
+
+func TestPostgresParametersFollowLibpq(t *testing.T) {
+	for text, want := range map[string]map[string]string{
+		"postgres://":                                      {},
+		"postgres://db":                                    {"host": "db"},
+		"postgres://a%40b@[::1]:7/x#1":                     {"user": "a@b", "host": "::1", "port": "7", "dbname": "x#1"},
+		"postgres://a:1,[::1],c:3/x":                       {"host": "a,::1,c", "port": "1,,3", "dbname": "x"},
+		"postgres://me@%2Frun%2Fpg/x":                      {"user": "me", "host": "/run/pg", "dbname": "x"},
+		"postgres://db/x?host=/run/pg":                     {"host": "/run/pg", "dbname": "x"},
+		"postgres://%2Fa/x?host=db":                        {"host": "db", "dbname": "x"},
+		"postgres:///x?ssl=true":                           {"sslmode": "require", "dbname": "x"},
+		"postgres:///?options=-c%20a%3Db+c&table=my+calls": {"options": "-c a=b+c", "table": "my calls"},
+	} {
+		typed, err := sinkurl.Parse(text)
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		stored, err := sinkurl.ParseStored(typed.String())
+		if err != nil {
+			t.Fatalf("%s is stored as %s: %v", text, typed, err)
+		}
+		if got, err := stored.PostgresParameters(); err != nil || !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, %v; want %v", text, got, err, want)
+		}
+	}
+}
+
+// An earlier release stored s3://HOST/BUCKET. Reading the host as a bucket would send results to
+// whoever owns that bucket at AWS.
+func TestStoredS3HostStaysAHost(t *testing.T) {
+	a, err := sinkurl.ParseStored("s3://store/bucket/prefix")
+	want := sinkurl.Bucket{Endpoint: "https://store", Name: "bucket", Prefix: "prefix"}
+	if err != nil || a.Bucket() != want || a.UsesNodeIdentity(false) {
+		t.Errorf("got %+v, %v; want %+v", a.Bucket(), err, want)
+	}
+}
+
+func TestUsesNodeIdentity(t *testing.T) {
+	for text, want := range map[string][2]bool{ // without a secret, with a secret
+		"/var/results":                               {false, false},
+		"redis://cache":                              {false, false},
+		"s3://KEY@store/bucket":                      {false, false},
+		"s3://bucket/prefix":                         {true, false},
+		"s3://bucket?endpoint=https://store":         {true, false},
+		"postgres://me@db/x?sslmode=require&table=t": {true, false},
+		"postgres://db/x":                            {true, true},
+		"postgres://me@db":                           {true, true},
+		"postgres://me@/x":                           {true, true},
+		"postgres://me@db,/x":                        {true, true},
+		"postgres://me@db,%2Ftmp/x":                  {true, true},
+		"postgres://me@db/x?host=/tmp":               {true, true},
+		"postgres://me@db/x?user=":                   {true, true},
+		"postgres://me@db/x?service=s":               {true, true},
+		"postgres://me@db/x?sslkey=/k":               {true, true},
+	} {
+		a, err := sinkurl.Parse(text)
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		if got := [2]bool{a.UsesNodeIdentity(false), a.UsesNodeIdentity(true)}; got != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
 	}
 }
