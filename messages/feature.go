@@ -110,6 +110,9 @@ const LevelSinks = 3
 // LevelTraces is the level from which on calls keep the trace that they were sent in.
 const LevelTraces = 3
 
+// LevelTraceState is the first level at which a call's trace can have a tracestate.
+const LevelTraceState = 9
+
 // LevelLabels is the level from which on the model knows the labels of nodes, and processors need some.
 const LevelLabels = 4
 
