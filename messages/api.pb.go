@@ -3997,12 +3997,16 @@ func (x *ListCallsRequest) GetNoTotal() bool {
 
 // Sight is what somebody may see of the calls who may not see all.
 type Sight struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Owner         string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`     // those of this user
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // received since then: microseconds since 1970, UTC
-	Sockets       []string               `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // and all of these: ids
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Owner   string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`     // those of this user
+	Since   int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // received since then: microseconds since 1970, UTC
+	Sockets []string               `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // and all of these: ids
+	// In place of owner, when a token or a revoked permission limits which of their own calls a
+	// user may read. Nodes of an earlier release ignore both fields, and so show fewer calls.
+	LimitedOwner   string   `protobuf:"bytes,4,opt,name=limited_owner,json=limitedOwner,proto3" json:"limited_owner,omitempty"`
+	LimitedSockets []string `protobuf:"bytes,5,rep,name=limited_sockets,json=limitedSockets,proto3" json:"limited_sockets,omitempty"` // ids of the sockets whose calls limited_owner may read
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Sight) Reset() {
@@ -4052,6 +4056,20 @@ func (x *Sight) GetSince() int64 {
 func (x *Sight) GetSockets() []string {
 	if x != nil {
 		return x.Sockets
+	}
+	return nil
+}
+
+func (x *Sight) GetLimitedOwner() string {
+	if x != nil {
+		return x.LimitedOwner
+	}
+	return ""
+}
+
+func (x *Sight) GetLimitedSockets() []string {
+	if x != nil {
+		return x.LimitedSockets
 	}
 	return nil
 }
@@ -4395,6 +4413,7 @@ type UpdateRequest struct {
 	Expect        uint64                 `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
 	Grace         int64                  `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"`                                   // of a node that this disables: milliseconds that calls may still run there, at most a week; 0: 10 s
 	ExpectCode    *string                `protobuf:"bytes,20,opt,name=expect_code,json=expectCode,proto3,oneof" json:"expect_code,omitempty"` // of a task: CONFLICT unless this text is in the place of its function; empty: unless none is
+	OldPassword   string                 `protobuf:"bytes,21,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`    // the current password, when users change their own
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4478,11 +4497,19 @@ func (x *UpdateRequest) GetExpectCode() string {
 	return ""
 }
 
+func (x *UpdateRequest) GetOldPassword() string {
+	if x != nil {
+		return x.OldPassword
+	}
+	return ""
+}
+
 type DeleteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Force         bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	NewOwner      string                 `protobuf:"bytes,4,opt,name=new_owner,json=newOwner,proto3" json:"new_owner,omitempty"` // of a user: name of the user who gets the deleted user's objects
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4536,6 +4563,13 @@ func (x *DeleteRequest) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *DeleteRequest) GetNewOwner() string {
+	if x != nil {
+		return x.NewOwner
+	}
+	return ""
 }
 
 type GetRequest struct {
@@ -4609,8 +4643,9 @@ type ObjectResponse struct {
 	Gate     *Gate                  `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`        // of a socket, in Get
 	// Of a processor, in Get and Watch: why it has no slots (no_cpu, node_gone, node_down, node_drained,
 	// scheduler, labels, memory, apart), or update_failed; empty: none of these.
-	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
-	HeldBytes     int64  `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"` // of the arguments of those held calls that are queued, in Get
+	Cause         string   `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
+	HeldBytes     int64    `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"` // of the arguments of those held calls that are queued, in Get
+	Cancelled     []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`                   // in Delete of a user: ids of the workflows that were cancelled
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4706,6 +4741,13 @@ func (x *ObjectResponse) GetHeldBytes() int64 {
 		return x.HeldBytes
 	}
 	return 0
+}
+
+func (x *ObjectResponse) GetCancelled() []string {
+	if x != nil {
+		return x.Cancelled
+	}
+	return nil
 }
 
 type ListRequest struct {
@@ -11200,11 +11242,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bawaiting\x18\r \x01(\bR\bawaiting\x12\x14\n" +
 	"\x05since\x18\x0e \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x0f \x01(\x03R\x05until\x12\x19\n" +
-	"\bno_total\x18\x10 \x01(\bR\anoTotal\"M\n" +
+	"\bno_total\x18\x10 \x01(\bR\anoTotal\"\x9b\x01\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
-	"\asockets\x18\x03 \x03(\tR\asockets\"\xda\x01\n" +
+	"\asockets\x18\x03 \x03(\tR\asockets\x12#\n" +
+	"\rlimited_owner\x18\x04 \x01(\tR\flimitedOwner\x12'\n" +
+	"\x0flimited_sockets\x18\x05 \x03(\tR\x0elimitedSockets\"\xda\x01\n" +
 	"\x11ListCallsResponse\x12'\n" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12&\n" +
@@ -11235,7 +11279,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05total\x18\x04 \x01(\x03R\x05total\x12\x18\n" +
 	"\areached\x18\x05 \x01(\x03R\areached\"8\n" +
 	"\rCreateRequest\x12'\n" +
-	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\xeb\x01\n" +
+	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\x8e\x02\n" +
 	"\rUpdateRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
@@ -11244,17 +11288,19 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06expect\x18\x05 \x01(\x04R\x06expect\x12\x14\n" +
 	"\x05grace\x18\x06 \x01(\x03R\x05grace\x12$\n" +
 	"\vexpect_code\x18\x14 \x01(\tH\x00R\n" +
-	"expectCode\x88\x01\x01B\x0e\n" +
-	"\f_expect_code\"\\\n" +
+	"expectCode\x88\x01\x01\x12!\n" +
+	"\fold_password\x18\x15 \x01(\tR\voldPasswordB\x0e\n" +
+	"\f_expect_code\"y\n" +
 	"\rDeleteRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05force\x18\x03 \x01(\bR\x05force\"l\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\x12\x1b\n" +
+	"\tnew_owner\x18\x04 \x01(\tR\bnewOwner\"l\n" +
 	"\n" +
 	"GetRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
-	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\xc4\x02\n" +
+	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\"\xe2\x02\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -11265,7 +11311,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04gate\x18\a \x01(\v2\r.flow.v1.GateR\x04gate\x12\x14\n" +
 	"\x05cause\x18\x14 \x01(\tR\x05cause\x12\x1d\n" +
 	"\n" +
-	"held_bytes\x18\x15 \x01(\x03R\theldBytes\"\xa4\x01\n" +
+	"held_bytes\x18\x15 \x01(\x03R\theldBytes\x12\x1c\n" +
+	"\tcancelled\x18\x16 \x03(\tR\tcancelled\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +

@@ -6565,6 +6565,7 @@ type Delete struct {
 	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Force         bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	NewOwner      string                 `protobuf:"bytes,4,opt,name=new_owner,json=newOwner,proto3" json:"new_owner,omitempty"` // of a user: name of the user who gets the deleted user's objects
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6619,6 +6620,13 @@ func (x *Delete) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *Delete) GetNewOwner() string {
+	if x != nil {
+		return x.NewOwner
+	}
+	return ""
 }
 
 func (x *Delete) GetBy() *By {
@@ -9091,11 +9099,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06fields\x18\x04 \x03(\tR\x06fields\x12\x16\n" +
 	"\x06expect\x18\x05 \x01(\x04R\x06expect\x12/\n" +
 	"\tfunctions\x18\x06 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x80\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
 	"\x06Delete\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x1b\n" +
+	"\tnew_owner\x18\x04 \x01(\tR\bnewOwner\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bj\x10\x02\x18\x00 \x00\"\x83\x01\n" +
 	"\fApplyChanges\x12.\n" +
 	"\achanges\x18\x01 \x03(\v2\x14.flow.v1.ModelChangeR\achanges\x12\x12\n" +

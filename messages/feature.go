@@ -222,3 +222,10 @@ const LevelExemptRuns = 9
 // LevelReleasedValues is the level from which a large value that has lost its last reference is
 // deleted within seconds, and does not count toward the limit on unfinished uploads.
 const LevelReleasedValues = 9
+
+// LevelUserDeletion is the level from which deleting a user stops or transfers the user's plugs,
+// schedules and sinks.
+const LevelUserDeletion = 9
+
+// LevelTokenParents is the level from which a token records the restricted token that created it.
+const LevelTokenParents = 9

@@ -191,9 +191,10 @@ type Object struct {
 	Status          string                 `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`                                          // what is: ready, starting, running, paused, stopped, failed, up, down, deleting
 	RequestedStatus string                 `protobuf:"bytes,8,opt,name=requested_status,json=requestedStatus,proto3" json:"requested_status,omitempty"` // what was asked for
 	Enabled         bool                   `protobuf:"varint,9,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	Version         uint64                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`  // index of the meta log entry that changed it last
-	Message         string                 `protobuf:"bytes,11,opt,name=message,proto3" json:"message,omitempty"`   // why the status is what it is, e.g. the last lines of a failed build
-	Document        string                 `protobuf:"bytes,12,opt,name=document,proto3" json:"document,omitempty"` // of compose, that made it; empty: it was made by itself
+	Version         uint64                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`         // index of the meta log entry that changed it last
+	Message         string                 `protobuf:"bytes,11,opt,name=message,proto3" json:"message,omitempty"`          // why the status is what it is, e.g. the last lines of a failed build
+	Document        string                 `protobuf:"bytes,12,opt,name=document,proto3" json:"document,omitempty"`        // of compose, that made it; empty: it was made by itself
+	Transferred     int64                  `protobuf:"varint,13,opt,name=transferred,proto3" json:"transferred,omitempty"` // microseconds since 1970, UTC: when it got its current owner; 0: when it was created
 	// Types that are valid to be assigned to Spec:
 	//
 	//	*Object_Queue
@@ -331,6 +332,13 @@ func (x *Object) GetDocument() string {
 		return x.Document
 	}
 	return ""
+}
+
+func (x *Object) GetTransferred() int64 {
+	if x != nil {
+		return x.Transferred
+	}
+	return 0
 }
 
 func (x *Object) GetSpec() isObject_Spec {
@@ -2702,6 +2710,7 @@ type Token struct {
 	Privileges    []string               `protobuf:"bytes,4,rep,name=privileges,proto3" json:"privileges,omitempty"` // what it is good for, of what its user may do; none: all of it
 	Description   string                 `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
 	Sliding       bool                   `protobuf:"varint,6,opt,name=sliding,proto3" json:"sliding,omitempty"` // its end moves on while it is used
+	Parent        string                 `protobuf:"bytes,7,opt,name=parent,proto3" json:"parent,omitempty"`    // name of the restricted token that created it; it is valid only while that one is
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2776,6 +2785,13 @@ func (x *Token) GetSliding() bool {
 		return x.Sliding
 	}
 	return false
+}
+
+func (x *Token) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
 }
 
 // Secret is a value that functions get and nobody is shown.
@@ -3635,7 +3651,7 @@ var File_messages_model_proto protoreflect.FileDescriptor
 
 const file_messages_model_proto_rawDesc = "" +
 	"\n" +
-	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xdf\b\n" +
+	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\x81\t\n" +
 	"\x06Object\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -3649,7 +3665,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\aversion\x18\n" +
 	" \x01(\x04R\aversion\x12\x18\n" +
 	"\amessage\x18\v \x01(\tR\amessage\x12\x1a\n" +
-	"\bdocument\x18\f \x01(\tR\bdocument\x12&\n" +
+	"\bdocument\x18\f \x01(\tR\bdocument\x12 \n" +
+	"\vtransferred\x18\r \x01(\x03R\vtransferred\x12&\n" +
 	"\x05queue\x18\x14 \x01(\v2\x0e.flow.v1.QueueH\x00R\x05queue\x122\n" +
 	"\tprocessor\x18\x15 \x01(\v2\x12.flow.v1.ProcessorH\x00R\tprocessor\x12)\n" +
 	"\x06socket\x18\x16 \x01(\v2\x0f.flow.v1.SocketH\x00R\x06socket\x12#\n" +
@@ -3923,7 +3940,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04Role\x12$\n" +
 	"\n" +
 	"privileges\x18\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
-	"privileges\"\xa5\x01\n" +
+	"privileges\"\xbd\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x18\n" +
@@ -3932,7 +3949,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"privileges\x18\x04 \x03(\tR\n" +
 	"privileges\x12 \n" +
 	"\vdescription\x18\x05 \x01(\tR\vdescription\x12\x18\n" +
-	"\asliding\x18\x06 \x01(\bR\asliding\"}\n" +
+	"\asliding\x18\x06 \x01(\bR\asliding\x12\x16\n" +
+	"\x06parent\x18\a \x01(\tR\x06parent\"}\n" +
 	"\x06Secret\x12\x1c\n" +
 	"\x06sealed\x18\x01 \x01(\fB\x04\x98\xb5\x18\x01R\x06sealed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12&\n" +

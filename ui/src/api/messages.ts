@@ -361,6 +361,8 @@ export interface Sight {
   owner?: string;
   since?: string;
   sockets?: string[];
+  limitedOwner?: string;
+  limitedSockets?: string[];
 }
 
 export interface ListCallsResponse {
@@ -621,6 +623,7 @@ export interface Object {
   version?: string;
   message?: string;
   document?: string;
+  transferred?: string;
   queue?: Queue;
   processor?: Processor;
   socket?: Socket;
@@ -920,6 +923,7 @@ export interface Token {
   privileges?: string[];
   description?: string;
   sliding?: boolean;
+  parent?: string;
 }
 
 export interface Secret {
@@ -955,6 +959,7 @@ export interface ObjectResponse {
   gate?: Gate;
   cause?: string;
   heldBytes?: string;
+  cancelled?: string[];
 }
 
 export interface Gate {
@@ -1014,12 +1019,14 @@ export interface UpdateRequest {
   expect?: string;
   grace?: string;
   expectCode?: string;
+  oldPassword?: string;
 }
 
 export interface DeleteRequest {
   kind?: Kind;
   name?: string;
   force?: boolean;
+  newOwner?: string;
 }
 
 export interface GetRequest {
