@@ -3849,6 +3849,7 @@ type ListCallsRequest struct {
 	Since         int64                  `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`                    // only calls received since then: microseconds since 1970, UTC
 	Until         int64                  `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`                    // newest first: begin with those received before, likewise; 0: with the last. total has the later ones too
 	NoTotal       bool                   `protobuf:"varint,16,opt,name=no_total,json=noTotal,proto3" json:"no_total,omitempty"` // total may be left 0: counting the calls of a run reads its whole index
+	Name          string                 `protobuf:"bytes,17,opt,name=name,proto3" json:"name,omitempty"`                       // in place of socket: calls of every socket or queue that has or had this name; with workflows: those of this name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3993,6 +3994,13 @@ func (x *ListCallsRequest) GetNoTotal() bool {
 		return x.NoTotal
 	}
 	return false
+}
+
+func (x *ListCallsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 // Sight is what somebody may see of the calls who may not see all.
@@ -9639,7 +9647,7 @@ func (x *ComposeValue) GetAfter() string {
 type SelectRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Statement     string                 `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"` // one SELECT in SQLite's language
-	Rows          int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`          // at most so many; 0: 1,000, at most 10,000
+	Rows          int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`          // at most so many; 0: 1,000, at most 100,000
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11221,7 +11229,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xc7\x03\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\xdb\x03\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -11242,7 +11250,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bawaiting\x18\r \x01(\bR\bawaiting\x12\x14\n" +
 	"\x05since\x18\x0e \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x0f \x01(\x03R\x05until\x12\x19\n" +
-	"\bno_total\x18\x10 \x01(\bR\anoTotal\"\x9b\x01\n" +
+	"\bno_total\x18\x10 \x01(\bR\anoTotal\x12\x12\n" +
+	"\x04name\x18\x11 \x01(\tR\x04name\"\x9b\x01\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +

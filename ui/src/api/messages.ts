@@ -355,6 +355,7 @@ export interface ListCallsRequest {
   since?: string;
   until?: string;
   noTotal?: boolean;
+  name?: string;
 }
 
 export interface Sight {
