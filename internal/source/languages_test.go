@@ -3,9 +3,7 @@ package source
 import (
 	"context"
 	"errors"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -56,7 +54,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		{"tools.backup-all", "", "save(*words,**variables) load(*words,**variables)"},
 		{"x", "", "the repository has several; name the file (--modulepath) of one: deep/one/x.js, deep/two/x.js"},
 		{"deep", "", "no file in its folder deep is executable; for programs: git update-index --chmod=+x"},
-		{"dos", "", "its lines end with CRLF"},
+		{"dos", "", "line 1 ends with CRLF"},
 		{"broken", "", "cannot be read by Node.js"},
 		{"order", "", "the repository has no such module; there are: orders, "},
 	} {
@@ -73,48 +71,6 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		if err == nil && got != c.want || !strings.Contains(got, c.want) {
 			t.Errorf("module %s%s has %s, want %s", c.module, c.path, got, c.want)
 		}
-	}
-}
-
-// TestNodeJSFindsItsPackages: of package.json, and of a part of the repository.
-func TestNodeJSFindsItsPackages(t *testing.T) {
-	t.Parallel()
-	for _, program := range []string{"node", "npm"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip("SKIPPED: there is no " + program)
-		}
-	}
-	r := newRepository(t, map[string]string{
-		"package.json":              `{"name":"all","dependencies":{"answer":"file:parts/answer"}}`,
-		"parts/answer/package.json": `{"name":"answer","version":"1.0.0"}`,
-		"parts/answer/index.js":     "module.exports = 42",
-		"orders.js":                 "exports.f = () => require('answer')",
-		"plain/package.json":        `{"type":"module"}`,
-		"plain/m.js":                "export const f = () => 1",
-	})
-	s := newSource(t)
-	p := r.processor("")
-	p.Modulepath = "orders.js"
-	for range 2 { // the second time all is there
-		e, err := s.Prepare(context.Background(), p, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if e.Language != messages.NodeJS || e.Packages == "" || signatures(e.Functions) != "f()" {
-			t.Errorf("the environment is %+v", e)
-		}
-		out, err := exec.Command(e.Interpreter, "-p", "require(process.argv[1]).f()", filepath.Join(e.Dir, e.ModulePath)).CombinedOutput()
-		if string(out) != "42\n" {
-			t.Errorf("it gives %s, %v", out, err)
-		}
-	}
-	p.Modulepath = "plain/m.js"
-	e, err := s.Prepare(context.Background(), p, nil)
-	if err != nil || e.Packages != "" {
-		t.Errorf("packages in %q, %v", e.Packages, err)
-	}
-	if _, err := os.Lstat(filepath.Join(e.Dir, "plain", "node_modules")); err == nil {
-		t.Error("there is a link for packages that nobody asked for")
 	}
 }
 

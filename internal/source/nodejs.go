@@ -124,6 +124,5 @@ func (l nodejs) prepare(ctx context.Context, p *messages.Processor, c checkout, 
 		return err
 	}
 	e.Interpreter, e.ModulePath, e.Overrides = l.Path, c.module.file, p.GetOverrides()
-	e.Packages, err = l.source.nodePackages(ctx, l.interpreter, c, progress)
-	return err
+	return l.source.installNodeProject(ctx, l.interpreter, c, p.GetBuild(), progress, e)
 }

@@ -97,7 +97,7 @@ func (s *Source) use(dir string) error {
 // kept lists what is there, and removes what an earlier removal has left.
 func (s *Source) kept() (all []kept, err error) {
 	var errs []error
-	for _, pattern := range []string{"checkouts/*/*", "environments/*"} {
+	for _, pattern := range []string{"checkouts/*/*", "environments/*", "tools/*"} {
 		found, err := filepath.Glob(filepath.Join(s.config.Dir, filepath.FromSlash(pattern)))
 		errs = append(errs, err)
 		for _, dir := range found {

@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"os"
 	"os/exec"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -31,6 +35,9 @@ func (shell) functions(_ context.Context, p *messages.Processor, m module, commi
 		return functions, nil
 	}
 	functions, err := shellFunctions(text, m.file)
+	if err == nil {
+		err = checkMainPart(text, m.file)
+	}
 	reason := ""
 	if err != nil {
 		reason = err.Error()
@@ -52,15 +59,78 @@ func words() []*messages.Parameter {
 	return []*messages.Parameter{{Name: "words", Kind: messages.ArgumentKind_VAR_POSITIONAL}, {Name: "variables", Kind: messages.ArgumentKind_VAR_KEYWORD}}
 }
 
+// parseScript parses a script. It also returns the text without a byte order mark, which bash would take for a command.
+func parseScript(text []byte, file string) (*syntax.File, []byte, error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	script, err := syntax.NewParser(syntax.KeepComments(true), syntax.Variant(syntax.LangBash)).Parse(bytes.NewReader(text), file)
+	if before, _, found := bytes.Cut(text, []byte("\r\n")); err != nil && found {
+		err = fmt.Errorf("%w; %w", err, crlfError(1+bytes.Count(before, []byte("\n"))))
+	}
+	return script, text, err
+}
+
+func crlfError(line int) error {
+	return fmt.Errorf("line %d ends with CRLF; save the script with LF line endings", line)
+}
+
+// strayCarriageReturn returns the first line that ends with CRLF outside of comments, quotes and here-documents,
+// or 0. The parser accepts such a line, but bash takes the CR for part of a word.
+func strayCarriageReturn(script *syntax.File, text []byte) int {
+	if !bytes.Contains(text, []byte("\r\n")) {
+		return 0
+	}
+	code := bytes.Clone(text)
+	blank := func(from, to uint) {
+		for i := from; i < min(to, uint(len(code))); i++ {
+			if code[i] == '\r' {
+				code[i] = ' '
+			}
+		}
+	}
+	syntax.Walk(script, func(node syntax.Node) bool {
+		switch n := node.(type) {
+		case *syntax.SglQuoted, *syntax.DblQuoted:
+			blank(n.Pos().Offset(), n.End().Offset())
+		case *syntax.Comment:
+			at := n.Pos().Offset()
+			blank(at, at+uint(bytes.IndexByte(text[at:], '\n')+1))
+		case *syntax.Redirect:
+			if n.Hdoc != nil {
+				// The last line of the range is the delimiter, which a CR breaks.
+				from := n.Hdoc.Pos().Offset()
+				blank(from, from+uint(bytes.LastIndexByte(text[from:min(n.Hdoc.End().Offset(), uint(len(text)))], '\n')+1))
+			}
+		}
+		return true
+	})
+	before, _, found := bytes.Cut(code, []byte("\r\n"))
+	if !found {
+		return 0
+	}
+	return 1 + bytes.Count(before, []byte("\n"))
+}
+
+// checkMainPart returns an error if a command after the last function would run before every call.
+func checkMainPart(text []byte, file string) error {
+	script, _, err := parseScript(text, file)
+	if err != nil {
+		return err
+	}
+	if s := findMainPart(script).unclear; s != nil {
+		return fmt.Errorf("the command in line %d would run before every call; move it into a function named main, or above the last function if the functions need it", s.Pos().Line())
+	}
+	return nil
+}
+
 // shellFunctions gives the functions at the top of a script whose names do not begin with _. One that is defined
 // again takes the first one's place.
 func shellFunctions(text []byte, file string) (functions []*messages.Function, err error) {
-	if ends := bytes.Count(text, []byte("\n")); ends > 0 && ends == bytes.Count(text, []byte("\r\n")) { // the parser takes them, and bash does not
-		return nil, errors.New("its lines end with CRLF; save it with LF")
-	}
-	script, err := syntax.NewParser(syntax.KeepComments(true), syntax.Variant(syntax.LangBash)).Parse(bytes.NewReader(text), file)
+	script, text, err := parseScript(text, file)
 	if err != nil {
 		return nil, err
+	}
+	if line := strayCarriageReturn(script, text); line > 0 {
+		return nil, crlfError(line)
 	}
 	for _, s := range script.Stmts {
 		f, ok := s.Cmd.(*syntax.FuncDecl)
@@ -93,5 +163,44 @@ func (l shell) prepare(ctx context.Context, p *messages.Processor, c checkout, _
 		return err
 	}
 	e.Interpreter, e.Shell, e.ModulePath, e.Programs, e.Overrides = runs.Path, bash, c.module.file, c.module.programs, p.GetOverrides()
+	if c.module.programs != nil {
+		return nil
+	}
+	if err := l.skipMainPart(c, e); err != nil {
+		return messages.Errorf(messages.Unavailable, "read module", c.module.name, "%v", err)
+	}
+	return nil
+}
+
+// skipMainPart makes workers load a copy of the script without its main part, if it has one. The copy
+// is in the same folder, because scripts find their other files through BASH_SOURCE.
+// Nothing is rejected here: a processor that an earlier release accepted must keep running.
+func (l shell) skipMainPart(c checkout, e *messages.Environment) error {
+	original, err := os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(c.module.file)))
+	if err != nil {
+		return err
+	}
+	script, text, err := parseScript(original, c.module.file)
+	if err != nil {
+		return err
+	}
+	if err := checkMainPart(text, c.module.file); err != nil {
+		e.Notes = append(e.Notes, c.module.file+": "+err.Error())
+	}
+	if text = findMainPart(script).skipping(text); bytes.Equal(text, original) {
+		return nil
+	}
+	e.ModulePath = path.Join(path.Dir(c.module.file), "."+path.Base(c.module.file)+".functions")
+	next, err := os.CreateTemp(l.source.config.Dir, "script-")
+	if err != nil {
+		return err
+	}
+	_, err = next.Write(text)
+	if err = errors.Join(err, next.Chmod(0o644), next.Close()); err == nil { // workers can run as other users
+		err = os.Rename(next.Name(), filepath.Join(c.dir, filepath.FromSlash(e.ModulePath)))
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(next.Name()))
+	}
 	return nil
 }

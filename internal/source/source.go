@@ -127,6 +127,9 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err != nil {
 		return "", nil, err
 	}
+	if err := checkBuild(p, found); err != nil {
+		return "", nil, err
+	}
 	image := ""
 	if p.GetUseContainer() {
 		if image, err = s.pinnedImage(ctx, p, found.language); err != nil {
@@ -157,6 +160,9 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 	if err != nil {
 		return messages.Environment{}, err
 	}
+	if err := checkBuild(p, c.module); err != nil {
+		return messages.Environment{}, err
+	}
 	e := messages.Environment{Language: c.module.language, Dir: c.dir, Commit: c.commit, Module: c.module.name, Notes: c.notes}
 	if image := messages.PinnedImage(p.GetResolvedCommit()); image != "" {
 		return e, s.contain(ctx, p, c, image, progress, &e)
@@ -169,4 +175,12 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		return messages.Environment{}, err
 	}
 	return e, nil
+}
+
+// checkBuild rejects a build command that would not run.
+func checkBuild(p *messages.Processor, m module) error {
+	if p.GetBuild() == "" || m.language == messages.NodeJS {
+		return nil
+	}
+	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules").WithHint("remove it with --build ''")
 }
