@@ -36,6 +36,7 @@ type options struct {
 	inFlight int            // measure only with so many calls in flight; 0: with each number
 	only     *regexp.Regexp // which measurements, by name
 	buffered int            // calls in the mailbox for memory and restart
+	members  int            // of the map that is run with and without a waiting client
 	overload time.Duration  // of three times what the node can
 	sockets  []int          // numbers of them to measure with
 	backlogs []int          // calls that wait before the socket that is called
@@ -51,6 +52,8 @@ type options struct {
 
 const quickEach, quickBuffered, quickOverload = time.Second, 100_000, 5 * time.Second
 
+const quickMembers = 5_000
+
 func parse(args []string) (options, error) {
 	var o options
 	var nodes, rates, only, flags, baseFlags, sockets, backlogs, parts string
@@ -60,8 +63,9 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.each, "for", 5*time.Second, "time of each load")
 	f.StringVar(&rates, "rates", "500,2000", "`calls` a second of the open loops")
 	f.IntVar(&o.inFlight, "inflight", 0, "measure only with so many `calls` in flight")
-	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, finished, neighbours, 'echo, one stream', 'workflows of three steps', 'Python program', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
+	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, finished, neighbours, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
 	f.IntVar(&o.buffered, "buffered", 1_000_000, "calls that wait when memory and restart are measured")
+	f.IntVar(&o.members, "members", 100_000, "members of the watched map")
 	f.DurationVar(&o.overload, "overload", time.Minute, "how long calls come in at three times the rate that the node can do")
 	f.StringVar(&sockets, "sockets", "10,1000", "numbers of `sockets` to measure with, e.g. 10,1000,100000")
 	f.StringVar(&backlogs, "backlogs", "10,1000,100000", "numbers of `calls` that wait while one is measured, e.g. 10,100000,10000000")
@@ -81,6 +85,10 @@ func parse(args []string) (options, error) {
 	}
 	if quick {
 		o.each, o.buffered, o.overload = quickEach, quickBuffered, quickOverload
+		o.members = min(o.members, quickMembers)
+	}
+	if o.members < 1 {
+		return o, fmt.Errorf("-members %d: a map needs at least one member", o.members)
 	}
 	var err error
 	for _, list := range []struct {
@@ -178,7 +186,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, neighbours, waiting, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, neighbours, watchedMap, waiting, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (f *callFilter) request(ctx context.Context, net *client.Client) (*wantedCa
 
 // everyCall goes through all calls of a list, a page at a time.
 func everyCall(ctx context.Context, net *client.Client, request *messages.ListCallsRequest, see func([]*messages.CallInfo) error) error {
-	for {
+	for request.NoTotal = true; ; {
 		page, err := net.ListCalls(ctx, request)
 		if err != nil {
 			return err

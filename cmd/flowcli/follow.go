@@ -78,7 +78,7 @@ func (o *outcome) count(call *messages.CallInfo) {
 func (c *cli) follow(ctx context.Context, net *client.Client, of *messages.CallInfo, limit time.Duration) (*outcome, error) {
 	began := time.Now()
 	for before := int64(-1); ; {
-		open, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Unfinished: true, Rows: 1})
+		open, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Unfinished: true, Rows: 1, NoTotal: true})
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +128,7 @@ func (c *cli) awaitOpen(ctx context.Context, net *client.Client, open []*message
 // could be made.
 func (c *cli) outcomeOf(ctx context.Context, net *client.Client, of *messages.CallInfo, whole *messages.ListCallsResponse) (*outcome, error) {
 	o := &outcome{tracking: of.Tracking, total: whole.Total, waiting: whole.AtGates}
-	request := &messages.ListCallsRequest{Tracking: of.Tracking, States: []string{"failed", "cancelled", "expired"}, Ascend: true, Rows: messages.MaxPageRows}
+	request := &messages.ListCallsRequest{Tracking: of.Tracking, States: []string{"failed", "cancelled", "expired"}, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
 	for {
 		page, err := net.ListCalls(ctx, request)
 		if err != nil {

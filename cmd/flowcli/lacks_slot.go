@@ -13,7 +13,7 @@ func lacksSlot(ctx context.Context, net *client.Client, running *messages.CallIn
 	if stateOf(running) != "running" || running.Tracking == "" {
 		return nil
 	}
-	queued, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: running.Tracking, States: []string{"queued"}, Rows: 1})
+	queued, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: running.Tracking, States: []string{"queued"}, Rows: 1, NoTotal: true})
 	if err != nil || len(queued.Calls) == 0 {
 		return nil
 	}

@@ -15,12 +15,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-const (
-	// mostMoving is how many steps a workflow may have that is drawn while it runs; of a larger one its numbers are told.
-	mostMoving = 20_000
-	// restPerLook is how much longer than a look the pause behind it is: whoever watches must cost little.
-	restPerLook = 10
-)
+// restPerLook is how much longer than a look the pause behind it is: whoever watches must cost little.
+const restPerLook = 10
 
 // movingTree is a workflow's tree on a terminal, drawn over itself for as long as somebody waits for the end.
 type movingTree struct {
@@ -33,7 +29,7 @@ type movingTree struct {
 // moves says whether a tree can: where people look at a terminal that lets itself be drawn over.
 func (c *cli) moves() bool { return isTerminal(c.err) && c.getenv("TERM") != "dumb" && !c.structured() }
 
-// watch draws the tree anew until its workflow has ended. false: it is too large.
+// watch draws the tree anew until its workflow has ended. It returns false if the tree cannot be drawn.
 func (m *movingTree) watch(ctx context.Context, seen func(*messages.CallInfo)) bool {
 	for pause := m.c.told; ; {
 		select {
@@ -42,8 +38,8 @@ func (m *movingTree) watch(ctx context.Context, seen func(*messages.CallInfo)) b
 		case <-time.After(pause):
 		}
 		began := time.Now()
-		call, small := m.draw(ctx)
-		if !small {
+		call, ok := m.draw(ctx)
+		if !ok {
 			return false
 		}
 		if call != nil {
@@ -53,27 +49,18 @@ func (m *movingTree) watch(ctx context.Context, seen func(*messages.CallInfo)) b
 	}
 }
 
-// draw shows how the workflow stands now. nil: that cannot be learnt. small: it is not too large for this.
-func (m *movingTree) draw(ctx context.Context) (call *messages.CallInfo, small bool) {
-	ctx, cancel := context.WithTimeout(ctx, lookTime)
+// draw shows the workflow's current state and returns its call, or nil if that cannot be read now.
+// ok is false if the node has no tree for it, or needs too long for the first one.
+func (m *movingTree) draw(ctx context.Context) (call *messages.CallInfo, ok bool) {
+	bounded, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
-	call, err := m.net.GetCall(ctx, m.id, false)
+	info, err := m.net.GetWorkflow(bounded, &messages.GetWorkflowRequest{Id: m.id})
 	if err != nil {
-		return nil, true
-	}
-	steps, err := m.net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: call.Tracking, Rows: 1, Page: 1})
-	if err != nil {
-		return call, true
-	}
-	if steps.Total > mostMoving {
-		return call, false
-	}
-	info, err := m.net.GetWorkflow(ctx, &messages.GetWorkflowRequest{Id: m.id})
-	if err != nil {
-		return call, !errors.Is(err, messages.Invalid)
+		slow := m.lines == 0 && bounded.Err() != nil
+		return nil, !slow && !errors.Is(err, messages.Invalid)
 	}
 	m.show(info.Lines)
-	return call, true
+	return info.Call, true
 }
 
 // show puts lines in the place of those before. The terminal must not break one, or they could not be counted.

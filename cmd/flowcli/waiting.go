@@ -63,17 +63,17 @@ func (w *waiting) watch(ctx context.Context) {
 	if w.tree != nil && w.tree.watch(ctx, func(call *messages.CallInfo) { w.seen = call }) {
 		return
 	}
-	pause := time.NewTicker(w.c.told)
-	defer pause.Stop()
-	for {
+	for pause := w.c.told; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-pause.C:
-			w.look(ctx, lookTime)
-			w.tell(ctx)
-			w.tellLacksSlot(ctx)
+		case <-time.After(pause):
 		}
+		w.look(ctx, lookTime)
+		w.tell(ctx)
+		began := time.Now()
+		w.tellLacksSlot(ctx)
+		pause = max(w.c.told, restPerLook*time.Since(began)) // that listing is slow in a partition with a large backlog
 	}
 }
 

@@ -45,6 +45,10 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 			return retention.Missing(view, "get", id)
 		}
 		to.Call = call
+	case *messages.QueryRequest_Calls:
+		to.Page = partition.GetCalls(view, q.Calls.GetIds(), now)
+	case *messages.QueryRequest_Key:
+		to.Page = partition.FindAlternates(view, q.Key, now)
 	case *messages.QueryRequest_Explain:
 		id := messages.CallIDFrom(q.Explain.GetId())
 		why, ok := partition.Explain(view, id, now)

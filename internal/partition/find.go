@@ -10,6 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -38,6 +39,18 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 		return len(page.Calls) < rows
 	})
 	page.Looked, page.Reached = l.search.looked, l.search.reached
+	return page
+}
+
+// FindAlternates returns the calls that have an alternate of an ID, because another scope used their
+// key first. It checks every socket and queue, and the workflows of one owner.
+func FindAlternates(view kv.View, q *messages.KeyQuery, now int64) *messages.CallPage {
+	page := &messages.CallPage{}
+	for _, k := range socket.States(view) {
+		if c, ok := GetCall(view, messages.CallIDFrom(q.Id).Alternate(messages.ScopeOf(socket.ID(view, k.Number), q.Owner)), false, now); ok {
+			page.Calls = append(page.Calls, c)
+		}
+	}
 	return page
 }
 

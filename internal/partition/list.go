@@ -35,7 +35,10 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 		return listAwaiting(view, q, cursor, skip, now)
 	}
 	l := newListing(view, q)
-	page := &messages.CallPage{Total: int64(l.total()), AtGates: int64(l.atGates()), UnderWay: int64(l.underWay())}
+	page := &messages.CallPage{AtGates: int64(l.atGates()), UnderWay: int64(l.underWay())}
+	if !q.NoTotal {
+		page.Total = int64(l.total())
+	}
 	rows := int(q.Rows)
 	if rows <= 0 {
 		rows = defaultRows
@@ -66,6 +69,7 @@ type listing struct {
 	socket string
 	states states
 	run    messages.CallID
+	byRun  bool // the run's index is read, and not those of the sockets
 	ascend bool
 	first  uint64          // place from which on calls are listed; 0: all
 	sight  *messages.Sight // of who may not see all; nil: of who may
@@ -82,6 +86,7 @@ func newListing(view kv.View, q *messages.ListCallsRequest) *listing {
 		if l.run.IsZero() {
 			l.states = none // no run has such an id
 		}
+		l.byRun = !l.run.IsZero() && !l.runIsLarger()
 	}
 	return l
 }
@@ -192,7 +197,11 @@ func (l *listing) indexed() bool {
 }
 
 func (l *listing) matches(rec *call.Record) bool {
-	return l.indexed() || (l.socket == "" || rec.Socket == l.socket) && l.states.has(rec.State) && l.sees(rec) && l.search.finds(l.view, rec)
+	return l.indexed() || (l.socket == "" || rec.Socket == l.socket) && l.states.has(rec.State) && l.inRun(rec) && l.sees(rec) && l.search.finds(l.view, rec)
+}
+
+func (l *listing) inRun(rec *call.Record) bool {
+	return l.byRun || l.run.IsZero() || messages.CallIDFrom(rec.Tracking) == l.run
 }
 
 // most is how many calls are read for one page.

@@ -13,8 +13,13 @@ import (
 // listAwaiting is ListCalls for workflows that wait for somebody's answer.
 func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
 	places := workflow.Awaiting(view)
-	if l := newListing(view, q); l.sight != nil {
-		places = slices.DeleteFunc(places, func(place uint64) bool { return !l.sees(call.At(view, call.Place{Seq: place})) })
+	if q.Sight != nil || q.Tracking != "" {
+		l := &listing{sight: q.Sight}
+		run, _ := messages.ParseCallID(q.Tracking) // an invalid ID matches nothing
+		places = slices.DeleteFunc(places, func(place uint64) bool {
+			rec := call.At(view, call.Place{Seq: place})
+			return !l.sees(rec) || q.Tracking != "" && messages.CallIDFrom(rec.Tracking) != run
+		})
 	}
 	page := &messages.CallPage{Total: int64(len(places))}
 	if !q.Ascend {

@@ -1,6 +1,7 @@
 package partition_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	. "github.com/elasticcode/flow/internal/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree/treetest"
 )
 
 func namesOf(p *messages.CallPage, view kv.View) (names []string) {
@@ -172,5 +174,54 @@ func TestListOfAMillionCallsIsQuick(t *testing.T) {
 		if want := int64(batches * messages.MaxBatch); p.Total != want && len(q.States) == 0 {
 			t.Errorf("%v: %d in all, want %d", q, p.Total, want)
 		}
+	}
+}
+
+// TestALargeRunIsListedFromTheIndexesOfStates also checks that calls of other runs stay out.
+func TestALargeRunIsListedFromTheIndexesOfStates(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("B")
+	run := ID("run")
+	finished := BatchOf("A", "finished", 100)
+	finished.Tracking = run.Bytes()
+	w.Do(finished)
+	w.PlayAs(func(string, []json.RawMessage, map[string]json.RawMessage) (json.RawMessage, *treetest.Failure) {
+		return []byte("1"), nil
+	}, w.Grant("a/1", "s", 1))
+	w.Do(EnqueueOf("A", "run")) // takes the slot
+	for _, name := range []string{"a", "other", "b"} {
+		e := EnqueueOf(map[string]string{"a": "A", "other": "A", "b": "B"}[name], name)
+		if name != "other" {
+			e.Tracking = run.Bytes()
+		}
+		w.Do(e)
+	}
+	w.Batch("A", "others", 3)
+	for _, test := range []struct {
+		q    *messages.ListCallsRequest
+		want []string
+	}{
+		{&messages.ListCallsRequest{Unfinished: true}, []string{"b", "a", "run"}},
+		{&messages.ListCallsRequest{States: []string{"queued"}, Ascend: true}, []string{"a", "b"}},
+		{&messages.ListCallsRequest{States: []string{"running"}}, []string{"run"}},
+		{&messages.ListCallsRequest{States: []string{"failed"}}, nil},
+		{&messages.ListCallsRequest{Socket: "B"}, []string{"b"}},
+	} {
+		test.q.Tracking = run.String()
+		page := partition.ListCalls(w.State, test.q, nil, 0, w.Now)
+		if got := namesOf(page, w.State); !slices.Equal(got, test.want) || page.Total != int64(len(test.want)) {
+			t.Errorf("%v: got %v of %d, want %v", test.q, got, page.Total, test.want)
+		}
+	}
+}
+
+func TestWaitingWorkflowsAreListedByRun(t *testing.T) {
+	w := WorkflowWorld(t)
+	for _, name := range []string{"first", "second"} {
+		w.Do(WorkflowOf(t, name, `{"event": "signed"}`, ""))
+	}
+	page := partition.ListCalls(w.State, &messages.ListCallsRequest{Awaiting: true, Tracking: ID("first").String()}, nil, 0, w.Now)
+	if page.Total != 1 || messages.CallIDFrom(page.Calls[0].Id) != ID("first") {
+		t.Errorf("got %v, want only the first workflow", page)
 	}
 }

@@ -40,6 +40,19 @@ func GetCall(view kv.View, id messages.CallID, withArguments bool, now int64) (*
 	return rec.Call, true
 }
 
+// GetCalls returns the calls with these IDs as a list would, without their values. It skips unknown IDs.
+func GetCalls(view kv.View, ids [][]byte, now int64) *messages.CallPage {
+	page, w := &messages.CallPage{}, newWaits(view, now)
+	for _, id := range ids {
+		if place, ok := call.Find(view, messages.CallIDFrom(id)); ok {
+			rec := call.At(view, place)
+			w.explain(rec)
+			page.Calls = append(page.Calls, rec.Call)
+		}
+	}
+	return page
+}
+
 // GetEnded gives a call with its result and its log if it has ended, and else how it stands, without
 // what it waits for: for a workflow, that is a look at all that is open of it.
 func GetEnded(view kv.View, id messages.CallID) (*messages.Call, bool) {

@@ -69,10 +69,10 @@ func callFrom(view kv.View, seq uint64) (p call.Place, ok bool) {
 }
 
 // ever gives the ranges of all times: the whole partition is read from its records, a run from its
-// own index, all else from the indexes of the sockets.
+// own index unless few calls are in the listed states, all else from the indexes of the sockets.
 func (l *listing) ever(from uint64) iter.Seq[seqrange.Range] {
 	switch {
-	case !l.run.IsZero():
+	case l.byRun:
 		return l.merge(l.runSources(from))
 	case l.socket == "" && l.states == every && l.ascend:
 		return call.Ascend(l.view, from)
@@ -89,6 +89,27 @@ func (l *listing) ever(from uint64) iter.Seq[seqrange.Range] {
 		sources = append(sources, l.ones(calls.Running(l.view, l.socket), from))
 	}
 	return l.merge(sources)
+}
+
+// smallRun is how many calls of a run cost about as much to read as the indexes of all sockets.
+const smallRun = 64
+
+// runIsLarger reports whether the run has more calls than the listed socket and states. Waiting clients
+// request the few open or failed calls of a large run again and again.
+func (l *listing) runIsLarger() bool {
+	if l.states == none || l.states == every && l.socket == "" {
+		return false
+	}
+	others, inRun := l.inStates(), uint64(0)
+	if others > maxExamined {
+		return false // counting the run would cost more than a page
+	}
+	for s := range seqrange.Ascend(l.view, stateindex.Run(l.run), 0) {
+		if inRun += s.Len(); inRun > others+smallRun {
+			return true
+		}
+	}
+	return false
 }
 
 // sockets gives the listed socket, or all, as they stand: there may be thousands.
@@ -238,6 +259,11 @@ func (l *listing) total() (n uint64) {
 	if !l.run.IsZero() || l.sight != nil || l.first > 0 {
 		return l.totalOfRun()
 	}
+	return l.inStates()
+}
+
+// inStates returns the number of calls of the listed socket and states, from the counters.
+func (l *listing) inStates() (n uint64) {
 	if l.socket == "" {
 		p := apply.LoadPartition(l.view)
 		return l.counted(&p.Counts)

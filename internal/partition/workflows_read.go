@@ -26,6 +26,9 @@ func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStandi
 		standing.Question = workflow.Question(view, place.Seq, *q.Question)
 	case !q.Members:
 		standing.Progress, standing.ToCome = workflow.Progress(view, place.Seq)
+		if q.Summary != nil {
+			standing.Summary = workflow.Summary(view, place.Seq, id, *q.Summary)
+		}
 	case c.State != messages.CallState_FINISHED: // else its result has all members
 		standing.Members = workflow.Results(view, place.Seq, id, q.Known)
 	}

@@ -24,6 +24,10 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 			return nil, retention.Missing(state, "get", id)
 		}
 		response.Call = call
+	case q.GetCalls() != nil:
+		response.Page = partition.GetCalls(state, q.GetCalls().Ids, now)
+	case q.GetKey() != nil:
+		response.Page = partition.FindAlternates(state, q.GetKey(), now)
 	case q.GetList() != nil:
 		cursor, err := cursorOf(q.GetList().PageToken)
 		if err != nil {

@@ -183,6 +183,12 @@ func (s *Server) Node() (id string, boot uint64) {
 // RaiseLevel lets the network make use of all that this build can do.
 func (s *Server) RaiseLevel() {
 	s.T.Helper()
+	s.RaiseLevelTo(messages.FeatureLevel)
+}
+
+// RaiseLevelTo raises the network's feature level.
+func (s *Server) RaiseLevelTo(level uint32) {
+	s.T.Helper()
 	s.Must(messages.Meta, &messages.NodeUp{Node: &messages.NodeInfo{Id: NodeID, Name: "alpha", Boot: 1, Cpus: 4, ApiAddress: "127.0.0.1:8480", Version: "test", FeatureLevel: messages.FeatureLevel}})
-	s.Must(messages.Meta, &messages.RaiseFeatureLevel{Level: messages.FeatureLevel})
+	s.Must(messages.Meta, &messages.RaiseFeatureLevel{Level: level})
 }

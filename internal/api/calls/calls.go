@@ -207,6 +207,18 @@ func (s *Service) Latest(ctx context.Context, query *messages.CallQuery, after *
 
 // Whole gives a call as its partition tells it, large values included.
 func (s *Service) Whole(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.Call, *messages.Position, error) {
+	call, position, err := s.Stored(ctx, query, after)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := s.fetch(ctx, ctx, call); err != nil {
+		return nil, nil, err
+	}
+	return call, position, nil
+}
+
+// Stored is like Whole, but leaves the references of large values in place.
+func (s *Service) Stored(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.Call, *messages.Position, error) {
 	id := messages.CallIDFrom(query.Id)
 	index, err := s.reads.Index(ctx, id.Partition(), after)
 	if err != nil {
@@ -219,9 +231,6 @@ func (s *Service) Whole(ctx context.Context, query *messages.CallQuery, after *m
 	}
 	if response.Call == nil {
 		return nil, nil, unknownCall("get", id)
-	}
-	if err := s.fetch(ctx, ctx, response.Call); err != nil {
-		return nil, nil, err
 	}
 	return response.Call, &messages.Position{Group: uint32(id.Partition()), Index: response.Index}, nil
 }

@@ -70,7 +70,7 @@ func (s *Service) InRun(ctx context.Context, run string, sight *messages.Sight) 
 	if err != nil {
 		return false, err
 	}
-	query := &messages.ListCallsRequest{Tracking: run, Sight: sight}
+	query := &messages.ListCallsRequest{Tracking: run, Sight: sight, NoTotal: true}
 	found, err := newMerge(s.cluster, query, groups, nil, nil).take(bounded, 1, false)
 	return len(found) > 0, err
 }
@@ -98,7 +98,7 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 // callQuery is the request as a partition gets it: the socket by its id, the
 // rest checked.
 func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
-	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until}
+	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal}
 	for _, word := range m.States {
 		if _, ok := stateOf(word); !ok {
 			return nil, messages.Errorf(messages.Invalid, op, "calls", "there is no state %q", word).

@@ -30,6 +30,7 @@ type partitionCursor struct {
 	ahead  []*messages.Call // rows that were read, and not taken
 	behind string           // place of the last row of the chunk; empty: there are no more
 	read   bool             // ahead and behind are as said
+	asked  bool             // only the first chunk has the total
 	total  int64
 	gates  int64 // messages that wait at gates
 	sent   int64 // messages that are under way from there
@@ -117,7 +118,7 @@ func (m *merge) skip(ctx context.Context, n int) error {
 // counted says that totals are exact: calls of a run that are filtered further are
 // only counted up to a bound, and so are those of who may not see all.
 func (m *merge) counted() bool {
-	if m.query.Sight != nil {
+	if m.query.Sight != nil || m.query.NoTotal {
 		return false
 	}
 	return m.query.Tracking == "" || m.query.Socket == "" && len(m.query.States) == 0 && !m.query.Unfinished
@@ -166,8 +167,12 @@ func (m *merge) fill(ctx context.Context, p *partitionCursor, wanted int, result
 
 // ask gives a chunk of a part's list behind its place.
 func (m *merge) ask(ctx context.Context, p *partitionCursor, rows, skip int, results bool) (*messages.CallPage, error) {
+	if err := ctx.Err(); err != nil { // a local replica answers even when the client has left
+		return nil, err
+	}
 	query := proto.CloneOf(m.query)
 	query.Rows, query.PageToken, query.Results = int32(rows), p.place, results
+	query.NoTotal = query.NoTotal || p.asked
 	response, err := m.cluster.Query(ctx, &messages.QueryRequest{
 		Group: uint32(p.group), Index: p.after, Skip: int64(skip), Query: &messages.QueryRequest_List{List: query}})
 	if err != nil {
@@ -178,7 +183,10 @@ func (m *merge) ask(ctx context.Context, p *partitionCursor, rows, skip int, res
 		return nil, messages.Errorf(messages.Unavailable, "list", "calls", "a node of an older version cannot give a page so far behind the first").
 			WithHint("go on with the page token of the page before")
 	}
-	p.total, p.gates, p.sent = page.GetTotal(), page.GetAtGates(), page.GetUnderWay()
+	if !query.NoTotal {
+		p.total = page.GetTotal()
+	}
+	p.asked, p.gates, p.sent = true, page.GetAtGates(), page.GetUnderWay()
 	p.asOf, p.after = response.GetIndex(), max(p.after, response.GetIndex())
 	return page, nil
 }

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"math"
 	"testing"
 
@@ -135,4 +136,28 @@ func FuzzPageToken(f *testing.F) {
 			}
 		}
 	})
+}
+
+// leaving is a partition with a long list, whose client leaves after the first chunk.
+type leaving struct {
+	backend.Cluster
+	leave   context.CancelFunc
+	queries int
+}
+
+func (l *leaving) Query(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) {
+	l.leave()
+	if l.queries++; l.queries == 100 {
+		return &messages.QueryResponse{}, nil
+	}
+	return &messages.QueryResponse{Page: &messages.CallPage{Next: behind(1)}}, nil
+}
+
+func TestAListingStopsWhenItsClientLeaves(t *testing.T) {
+	ctx, leave := context.WithCancel(t.Context())
+	partition := &leaving{leave: leave}
+	_, err := newMerge(partition, &messages.ListCallsRequest{}, []messages.GroupID{1}, nil, nil).take(ctx, 1, false)
+	if !errors.Is(err, context.Canceled) || partition.queries != 1 {
+		t.Errorf("got %v after %d queries, want a cancellation after one", err, partition.queries)
+	}
 }

@@ -248,14 +248,29 @@ func (d *drawing) word(path string) string {
 // count counts the members of a map by their states.
 func (d *drawing) count(path string) (map[string]uint32, string) {
 	counts, states := map[string]uint32{}, []string{}
-	for _, s := range d.members[path] {
-		if counts[s.word()]++; counts[s.word()] == 1 {
-			states = append(states, s.word())
+	add := func(state string, n uint32) {
+		if n == 0 {
+			return
+		}
+		if counts[state] += n; counts[state] == n {
+			states = append(states, state)
 		}
 	}
-	if n := d.ToCome[path]; n > 0 {
-		counts["to come"], states = n, append(states, "to come")
+	if m := d.Maps[path]; m != nil {
+		running := min(d.running(path), m.OpenCalls)
+		add(takenOver, m.Taken)
+		add("finished", m.Finished)
+		add("failed", m.Failed)
+		add("expired", m.Expired)
+		add("cancelled", m.Cancelled)
+		add("running", m.OpenWorkflows+running)
+		add("queued", m.OpenCalls-running)
+	} else {
+		for _, s := range d.members[path] {
+			add(s.word(), 1)
+		}
 	}
+	add("to come", d.ToCome[path])
 	if len(states) == 0 {
 		if state := d.withoutCall(path); state != notKept {
 			return nil, state
@@ -266,6 +281,16 @@ func (d *drawing) count(path string) (map[string]uint32, string) {
 		states[i] = strconv.Itoa(int(counts[state])) + " " + state
 	}
 	return counts, strings.Join(states, ", ")
+}
+
+// running returns how many of the added members of a map are running.
+func (d *drawing) running(path string) (n uint32) {
+	for _, s := range d.members[path] {
+		if s.state == "running" {
+			n++
+		}
+	}
+	return n
 }
 
 // notable draws the first members of a map that failed, then those that tell their progress.
@@ -279,8 +304,9 @@ func (d *drawing) notable(path, indent string) {
 			}
 		}
 	}
-	if failed > mostShown {
-		d.line(fmt.Sprintf("%s… and %d more", indent, failed-mostShown))
+	shown := min(failed, mostShown)
+	if failed = max(failed, int(d.Maps[path].GetFailed()+d.Maps[path].GetExpired())); shown > 0 && failed > shown {
+		d.line(fmt.Sprintf("%s… and %d more", indent, failed-shown))
 	}
 	for _, s := range d.members[path] {
 		if s.progress && !s.failed {

@@ -26,6 +26,9 @@ func (d *drawing) survey(root *tree.Part) {
 	for path := range d.ToCome {
 		d.touch(path)
 	}
+	for path := range d.Maps {
+		d.touch(path)
+	}
 	for _, e := range d.call.GetAwaits() {
 		d.touch(e.Path)
 	}

@@ -36,6 +36,9 @@ type Run struct {
 	CutAt    int               // only so many calls were read; 0: all were
 	Counted  int               // calls that were added, without those of past rounds of loops
 
+	// Maps has the counters of maps by path. For a map without them, its added members are counted.
+	Maps map[string]*messages.MapCounts
+
 	call    *messages.CallInfo
 	all     []*step
 	callers map[string]bool    // ids that steps name as their flowparent; true: their paths are those of this tree

@@ -23,6 +23,10 @@ func newSteering(t *testing.T) steering {
 	s := apitest.Serve(t)
 	s.Quickstart(2)
 	s.RaiseLevel()
+	return steeringOf(t, s)
+}
+
+func steeringOf(t *testing.T, s *apitest.Server) steering {
 	return steering{s, t, messagesconnect.NewWorkflowsClient(http.DefaultClient, s.URL)}
 }
 

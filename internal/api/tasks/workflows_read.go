@@ -3,6 +3,7 @@ package tasks
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -70,11 +71,10 @@ func (w *Workflows) GetQuestion(ctx context.Context, request *connect.Request[me
 func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error) {
 	const op = "show workflow"
 	m := request.Msg
-	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true, Inner: true}))
+	call, err := w.workflowCall(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	call := got.Msg
 	if !call.IsWorkflow {
 		return nil, messages.Errorf(messages.Invalid, op, m.Id, "it is a call of %s, and no workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
 	}
@@ -83,10 +83,15 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	run := outline.NewRun(call)
-	if err := w.readSteps(ctx, run, call); err != nil {
-		return nil, err
+	if summary := w.readStanding(ctx, run, call, m.Path); summary == nil || m.Steps {
+		err = w.readSteps(ctx, run, call)
+	} else {
+		err = w.readSummary(ctx, run, call, summary)
 	}
-	w.readProgress(ctx, run, call)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, m.Id)
+	}
+	w.readProgress(ctx, run)
 	if err := w.readRerun(ctx, run, call, root); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, m.Id)
 	}
@@ -100,6 +105,18 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		call.Arguments, call.Result = nil, nil // they may be megabytes, and watchers ask again and again
 	}
 	return connect.NewResponse(info), nil
+}
+
+// workflowCall returns the workflow's own call. Its input and result come only with the steps.
+func (w *Workflows) workflowCall(ctx context.Context, m *messages.GetWorkflowRequest) (*messages.CallInfo, error) {
+	if !m.Steps {
+		return w.Calls.Definition(ctx, m.Id)
+	}
+	got, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id, Arguments: true, Inner: true}))
+	if err != nil {
+		return nil, err
+	}
+	return got.Msg, nil
 }
 
 // treeOf gives the tree of a workflow. That of an on_error stands in the document of the workflow that failed.
@@ -128,10 +145,57 @@ func documentOf(call *messages.CallInfo) *tree.Part {
 	return nil
 }
 
+// readStanding adds the workflow's counters, and returns its summary. If the partition does not
+// respond, the outline does without them.
+func (w *Workflows) readStanding(ctx context.Context, run *outline.Run, call *messages.CallInfo, path string) *messages.WorkflowSummary {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	id, err := messages.ParseCallID(call.Id)
+	if err != nil {
+		return nil
+	}
+	standing, _ := w.Calls.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes(), Summary: &path}, call.Position.GetIndex())
+	call.Progress, run.ToCome, run.Maps = standing.GetProgress(), standing.GetToCome(), standing.GetSummary().GetMaps()
+	run.Live = standing.GetState() == messages.CallState_QUEUED && standing.Progress != nil
+	return standing.GetSummary()
+}
+
+// readSummary reads the calls that a summary names, the current rounds of their loops, and the
+// running calls: a summary misses those that a map started long ago.
+func (w *Workflows) readSummary(ctx context.Context, run *outline.Run, call *messages.CallInfo, summary *messages.WorkflowSummary) error {
+	steps, err := w.Calls.ByID(ctx, summary.Calls, call.Position)
+	if err != nil {
+		return err
+	}
+	var answers [][]byte
+	read := map[string]bool{}
+	for _, step := range steps {
+		read[step.Id] = true
+		if id, err := messages.ParseCallID(step.Workflow); err == nil {
+			answers = append(answers, id.Bytes())
+		}
+	}
+	rounds, err := w.Calls.ByID(ctx, answers, call.Position)
+	if err != nil {
+		return err
+	}
+	if run.Live && len(summary.Maps) > 0 {
+		list := &messages.ListCallsRequest{Tracking: call.Tracking, States: []string{"running"}, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
+		running, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		if err != nil {
+			return err
+		}
+		run.Add(slices.DeleteFunc(running.Msg.Calls, func(c *messages.CallInfo) bool { return read[c.Id] || c.Flowparent != call.Id })...)
+	}
+	run.Add(steps...)
+	run.Add(rounds...)
+	return nil
+}
+
 // readSteps reads the calls of a workflow's run that the caller may see. Of a loop it reads only those
 // that came at about the time of the round: there may be 100,000 others.
 func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messages.CallInfo) error {
-	list := &messages.ListCallsRequest{Tracking: call.Tracking, Ascend: true, Rows: messages.MaxPageRows}
+	list := &messages.ListCallsRequest{Tracking: call.Tracking, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
 	if call.Round > 1 {
 		list.Since = call.Received - clocksApart.Microseconds()
 	}
@@ -159,7 +223,11 @@ func (w *Workflows) readRerun(ctx context.Context, run *outline.Run, call *messa
 	}
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	whole, _, err := w.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes(), Arguments: true}, call.Position)
+	query := &messages.CallQuery{Id: id.Bytes(), Arguments: true}
+	whole, _, err := w.Calls.Stored(ctx, query, call.Position)
+	if err == nil && whole.Rerun.GetInput() != nil { // firstToSkip compares its text
+		whole, _, err = w.Calls.Whole(ctx, query, call.Position)
+	}
 	if err != nil {
 		return err
 	}
@@ -190,15 +258,10 @@ func skip(paths map[string]bool, parts []*messages.Part, n uint32) {
 	}
 }
 
-// readProgress adds how far lists and running functions are. Where a node does not tell, the outline does without.
-func (w *Workflows) readProgress(ctx context.Context, run *outline.Run, call *messages.CallInfo) {
+// readProgress adds how far running functions are. Where a node does not tell, the outline does without.
+func (w *Workflows) readProgress(ctx context.Context, run *outline.Run) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	if id, err := messages.ParseCallID(call.Id); err == nil {
-		standing, _ := w.Calls.Standing(ctx, &messages.WorkflowQuery{Id: id.Bytes()}, call.Position.GetIndex())
-		call.Progress, run.ToCome = standing.GetProgress(), standing.GetToCome()
-		run.Live = standing.GetState() == messages.CallState_QUEUED && standing.Progress != nil
-	}
 	run.AskProgress(func(id string) *messages.Progress {
 		now, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: id, Progress: true}))
 		if err != nil {

@@ -36,6 +36,7 @@ func (ctx *Context) StepEnded(rec *call.Record, result []byte) {
 	m := &messages.EndedStep{Step: rec.Step, Call: rec.Id, State: rec.State}
 	if rec.State == messages.CallState_FINISHED {
 		m.Result = result
+		m.Taken = ctx.Partition.Level >= messages.LevelTallies && len(rec.Events) > 0 && rec.Events[len(rec.Events)-1].Name == call.TakenOver
 	} else {
 		m.Error = ctx.whyEnded(rec)
 	}

@@ -45,6 +45,7 @@ func Advance(ctx *apply.Context) {
 			do := event.Do
 			if ended != nil {
 				do = func(e *workflow.Engine) workflow.Out {
+					e.Call = workflow.Outcome{State: ended.State, Taken: ended.Taken}
 					return e.Ended(workflow.Step{Part: ended.Step.GetPart(), Member: ended.Step.GetMember()}, ended.Result, ended.Error)
 				}
 			}

@@ -67,6 +67,10 @@ func Check(view kv.View, place uint64) (steps []Step, errs []error) {
 		if under[n] != l.UnderWay || ended[n] != l.Ended || l.Next != l.UnderWay+l.Ended {
 			wrong("list %d has begun %d, %d under way and %d ended; its members say %d and %d", n, l.Next, l.UnderWay, l.Ended, under[n], ended[n])
 		}
+		if o := l.Outcomes; e.state.Tallies && e.part(n).Kind == messages.PartKind_PART_MAP &&
+			(o.GetFailed()+o.GetCancelled()+o.GetExpired() != l.Failed || o.GetTaken() > l.Ended-l.Failed) {
+			wrong("map %d has %d ended and %d failed members, but its outcomes are %v", n, l.Ended, l.Failed, o)
+		}
 		if _, due := view.Get(hungryKey(place, n)); inPieces(l) && !due {
 			wrong("list %d is half split or joined, and nothing goes on with it", n)
 		}

@@ -20,11 +20,17 @@ func (e *Engine) clear(from, to uint32) {
 }
 
 func (e *Engine) clearLists(from, to uint32) {
-	drop(e.tx, key(lists, e.place, from), key(lists, e.place, to), func(_, value []byte) {
+	var numbers []uint32
+	var closed []*messages.OpenList
+	drop(e.tx, key(lists, e.place, from), key(lists, e.place, to), func(k, value []byte) {
 		l := new(messages.OpenList)
 		decode(value, l)
 		e.values.Unname(messages.References(l.Input))
+		numbers, closed = append(numbers, numberIn(k, lists)), append(closed, l)
 	})
+	for i, n := range numbers {
+		e.keepTally(n, closed[i])
+	}
 	drop(e.tx, key(inputs, e.place, from), key(inputs, e.place, to), func(_, value []byte) { e.values.Unname(messages.References(value)) })
 	drop(e.tx, key(elements, e.place, from), key(elements, e.place, to), nothing)
 	drop(e.tx, key(sources, e.place, from), key(sources, e.place, to), nothing)

@@ -94,6 +94,7 @@ type Engine struct {
 	budget *int                    // steps that the command may begin still, all its workflows together
 	Level  uint32                  // feature level of the partition
 	Source []byte                  // id of the call whose result goes on; nil: there is none
+	Call   Outcome                 // of the step that Ended is called for
 	pages  map[uint32][]*messages.Part
 	fills  []uint32 // lists that may have room for members: the last one goes first
 	next   []move
@@ -116,6 +117,7 @@ func Open(tx kv.Tx, values Values, place uint64, now int64, budget *int) *Engine
 
 // Start begins a workflow. nil: nothing comes in.
 func (e *Engine) Start(input []byte) Out {
+	e.state.Tallies = e.Level >= messages.LevelTallies
 	return e.run(move{step: Step{Part: e.state.Root}, value: input, begins: true})
 }
 
@@ -126,6 +128,10 @@ func (e *Engine) Ended(step Step, result []byte, failure *messages.Failure) Out 
 		return Out{}
 	}
 	e.state.Ended++
+	if failure == nil {
+		e.Call.State = messages.CallState_FINISHED
+	}
+	e.tally(step, e.Call)
 	return e.run(move{step: step, value: result, failure: failure})
 }
 

@@ -30,6 +30,7 @@ import (
 //	w/z/ sent(8) place(8)       there is something to do when the pause is over
 //	w/a/ place(8) n(4) i(4)     how a part ended that has no call, or a failure was dealt with: as w/r/
 //	w/f/ place(8) n(4) i(4)     id of the call whose result came into a list, a wait, or a step that is held back
+//	w/c/ place(8) n(4)          the counters of a map that is over: protobuf OpenList
 //
 // sent is the place of the workflow that was sent: members of its maps may be workflows of
 // their own, at other places.
@@ -48,6 +49,7 @@ const (
 	resting  = "w/z/"
 	notes    = "w/a/"
 	sources  = "w/f/"
+	tallies  = "w/c/"
 )
 
 const last = math.MaxUint32 // behind all parts

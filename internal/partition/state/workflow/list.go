@@ -123,6 +123,7 @@ func (e *Engine) beginMember(n uint32, l *messages.OpenList) {
 	e.keep(listKey(e.place, n), encode(l))
 	if c, ok := e.failedBefore(n, i, child); ok { // its failure was kept
 		e.note(n, i, c)
+		e.tally(Step{child, i}, Outcome{State: messages.CallState_FAILED})
 		e.member(n, i, nil, c.failure())
 		return
 	}
@@ -135,6 +136,7 @@ func (e *Engine) beginMember(n uint32, l *messages.OpenList) {
 	case json.Valid(element): // no replica stops for what a worker wrote
 		e.call(Step{child, i}, e.comes(n, i+1, element))
 	default:
+		e.tally(Step{child, i}, Outcome{State: messages.CallState_FAILED})
 		e.fails(Step{child, i}, &messages.Failure{Type: "not_a_list", Message: "this element of what came in is not JSON"})
 	}
 }

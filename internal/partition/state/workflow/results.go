@@ -70,12 +70,8 @@ func (e *Engine) lastPart(n uint32) uint32 {
 func (e *Engine) memberCalls(n uint32, id messages.CallID, known messages.Known) (found []*messages.KeptMember) {
 	list := e.part(n)
 	name := func(i uint32, s Step) {
-		partition := id.Partition()
-		if p := e.part(s.Part); p.Kind == messages.PartKind_PART_STEP {
-			partition = messages.GroupID(p.Partition)
-		}
 		if !known.Has(int(i)) {
-			found = append(found, &messages.KeptMember{Index: i, Call: messages.StepID(id, s.Part, s.Member, partition).Bytes(), Collected: list.Errors == tree.Collect})
+			found = append(found, &messages.KeptMember{Index: i, Call: e.callID(id, s).Bytes(), Collected: list.Errors == tree.Collect})
 		}
 	}
 	if list.Kind == messages.PartKind_PART_MAP {

@@ -63,7 +63,11 @@ func OnError(view kv.View, place uint64) (parts []*messages.Part) {
 // Forget drops what is kept of a workflow that is over, and of which nothing is left to
 // stop.
 func Forget(tx kv.Tx, values Values, place uint64) {
-	values.Unname(messages.References(Load(tx, place).GetRerun().GetInput()))
+	state := Load(tx, place)
+	values.Unname(messages.References(state.GetRerun().GetInput()))
+	if state.Tallies && state.Keeps {
+		drop(tx, key(tallies, place), key(tallies, place+1), nothing)
+	}
 	drop(tx, key(resting, place), key(resting, place+1), nothing)
 	drop(tx, key(notes, place), key(notes, place+1), func(_, value []byte) { values.Unname(readCell(value).refs()) })
 	drop(tx, key(pages, place), key(pages, place+1), func(_, value []byte) {
