@@ -151,5 +151,8 @@ func (c *change) configure(o *messages.Object) {
 		for _, queue := range all(c, messages.Kind_KIND_QUEUE) {
 			c.configureQueue(queue.Id)
 		}
+		if FeatureLevel(c) >= messages.LevelWorkflowRetention {
+			c.configureWorkflows()
+		}
 	}
 }

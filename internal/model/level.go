@@ -62,7 +62,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	for p := messages.Meta + 1; p <= messages.GroupID(o.GetNetwork().Partitions); p++ {
 		c.send(p, &messages.SetFeatureLevel{Level: m.Level})
 	}
-	if counted(c, kindCount(messages.Kind_KIND_SINK)) > 0 {
+	if counted(c, kindCount(messages.Kind_KIND_SINK)) > 0 || workflowRetention(c) != nil {
 		c.configureWorkflows()
 	}
 	c.rewiredAll(nil) // what is told of plugs may depend on the level

@@ -35,6 +35,14 @@ func retention(view kv.View, s *messages.Socket, q *messages.Queue) *messages.Re
 	return r
 }
 
+// workflowRetention returns the network's retention if it applies to workflows, or else nil.
+func workflowRetention(view kv.View) *messages.Retention {
+	if FeatureLevel(view) < messages.LevelWorkflowRetention {
+		return nil
+	}
+	return retention(view, nil, nil)
+}
+
 // amountsKept are the fields that may not be below zero.
 func amountsKept(k keeping) []amount {
 	return []amount{{"keep_age", k.GetKeepAge(), maxMillis}, {"keep_calls", k.GetKeepCalls(), maxAmount},

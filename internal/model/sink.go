@@ -43,15 +43,16 @@ func (c *change) deleteSink(o *messages.Object) {
 	}
 }
 
-// configureWorkflows tells all partitions which sinks get workflows. These have no socket in the model: a
-// partition has one for all of them, and it is chosen by its name as others are.
+// configureWorkflows sends all partitions the sinks and the retention of workflows. These have no socket in
+// the model: a partition has one for all of them, and it is chosen by its name as others are.
 func (c *change) configureWorkflows() {
 	if FeatureLevel(c) < messages.LevelWorkflowSinks {
 		return
 	}
-	into := sinksOf(c, messages.WorkflowSocket)
+	config := &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket, Sinks: sinksOf(c, messages.WorkflowSocket)}
+	config.Retention = workflowRetention(c)
 	for p := messages.Meta + 1; p <= messages.GroupID(network(c).GetNetwork().Partitions); p++ {
-		c.send(p, &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket, Sinks: into})
+		c.send(p, config)
 	}
 }
 

@@ -46,6 +46,9 @@ const (
 // lookAgain is when a socket looks again whether its sinks have got what it would drop.
 const lookAgain = time.Minute
 
+// stoppedWithin is when retention checks again whether a workflow has stopped all its steps.
+const stoppedWithin = time.Second
+
 // Bound is what a socket keeps of the calls that ended in one way.
 type Bound struct {
 	State messages.CallState
@@ -172,6 +175,11 @@ func sweepClass(ctx *apply.Context, k *socket.Socket, bound Bound, budget int, k
 	due, next := due(ctx, k, bound, budget, keepNew)
 	var block call.Dropping
 	for _, rec := range due {
+		if k.Stage == socket.Workflow && ctx.Partition.Level >= messages.LevelWorkflowRetention &&
+			(stopping(ctx, k, rec) || workflow.TreeInUse(ctx.Tx, rec.Seq)) {
+			next = ctx.Now + stoppedWithin.Microseconds()
+			break
+		}
 		if stopping(ctx, k, rec) || aborting(ctx, k, rec) && !plant.On(plant.AbortedDropped) {
 			next = 0 // the end of its lease goes on
 			break

@@ -41,6 +41,8 @@ func Advance(ctx *apply.Context) {
 			if place, ok := call.Find(ctx.Tx, event.Cancels); ok {
 				calls.Stop(ctx, place, "the call that it answers was cancelled")
 			}
+		case ended != nil && !workflow.Readable(ctx.Tx, event.Place):
+			// A stopped step reports late, and retention has dropped its workflow, or the parent that had the tree.
 		case workflow.Known(ctx.Tx, event.Place): // its record may have been dropped since
 			do := event.Do
 			if ended != nil {

@@ -5,6 +5,8 @@
 package workflows
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/retention"
@@ -205,12 +207,18 @@ func start(ctx *apply.Context, rec *call.Record, input []byte) {
 	})
 }
 
-// Configure takes over which sinks get workflows, which is all that can be said of their socket.
+// Configure sets the sinks and the retention of workflows. Their socket has no other settings.
 func Configure(ctx *apply.Context, c *messages.ConfigureSocket) {
 	k := socketOf(ctx)
-	before := k.Config.Sinks
+	before := k.Config
 	k.Config = &messages.ConfigureSocket{Socket: messages.WorkflowSocket, Name: messages.WorkflowSocket, Sinks: c.Sinks}
-	sinks.Configured(ctx, k, before)
+	if ctx.Partition.Level >= messages.LevelWorkflowRetention {
+		k.Config.Retention = c.Retention
+	}
+	if k.Counts.Ended() > 0 && !proto.Equal(before.Retention, k.Config.Retention) {
+		retention.SweepAt(ctx, k, ctx.Now)
+	}
+	sinks.Configured(ctx, k, before.Sinks)
 	k.SaveConfig(ctx.Tx)
 }
 

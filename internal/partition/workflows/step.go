@@ -80,6 +80,10 @@ func partitionOf(ctx *apply.Context, p *messages.Part) messages.GroupID {
 
 // beginPart begins a workflow that is a member of a map.
 func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which *messages.Step, b workflow.Begin) {
+	if b.Takes != nil && ctx.Partition.Level >= messages.LevelWorkflowRetention && resultDropped(ctx, latestMade(ctx, pastSteps(ctx, home, b, ctx.Group))) {
+		failed(ctx, &messages.BeginStep{Call: c, Step: which}, resultGone())
+		return
+	}
 	c.Arguments = &messages.Arguments{Positional: [][]byte{[]byte("null"), b.Input}}
 	values.MoveLarge(ctx, c.Arguments)
 	rec := accept(ctx, messages.CallIDFrom(c.Id), c, home.Name)
@@ -154,8 +158,8 @@ func deliver(ctx *apply.Context, m *messages.BeginStep) {
 	if len(m.Earlier) > 0 {
 		taken = latestMade(ctx, append([][]byte{m.Takes}, m.Earlier...))
 	}
-	if d, ok := retention.Remembered(ctx, taken, 1); ok && !taken.IsZero() && d.State == messages.CallState_FINISHED {
-		failed(ctx, m, &messages.Failure{Type: "gone", Message: "its result is not kept any more, and cannot be taken over: run the workflow again from this part on, or from an earlier one"})
+	if !taken.IsZero() && resultDropped(ctx, taken) {
+		failed(ctx, m, resultGone())
 		return
 	}
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
@@ -171,6 +175,17 @@ func deliver(ctx *apply.Context, m *messages.BeginStep) {
 		rec.Step = remembering(ctx, rec.Step, old)
 	}
 	calls.Wait(ctx, k, rec)
+}
+
+// resultDropped reports whether a call finished and retention has dropped it. A rerun must not
+// silently do its work again.
+func resultDropped(ctx *apply.Context, id messages.CallID) bool {
+	d, ok := retention.Remembered(ctx, id, 1)
+	return ok && d.State == messages.CallState_FINISHED
+}
+
+func resultGone() *messages.Failure {
+	return &messages.Failure{Type: "gone", Message: "its result is not kept any more, and cannot be taken over: run the workflow again from this part on, or from an earlier one"}
 }
 
 // failed tells a workflow of a step that no call was made of.

@@ -163,6 +163,17 @@ func Waits(view kv.View, place uint64) bool {
 	return has(view, clearing, place) || (has(view, hungries, place) || has(view, held, place)) && !Paused(view, place)
 }
 
+// TreeInUse reports whether the workflow at a place, or a member of one of its maps, still has steps
+// to stop. Members read its tree for that.
+func TreeInUse(view kv.View, place uint64) bool {
+	for k := range view.Scan([]byte(clearing), kv.PrefixEnd([]byte(clearing))) {
+		if Load(view, placeIn(k[len(clearing):])).Tree == place {
+			return true
+		}
+	}
+	return false
+}
+
 func has(view kv.View, prefix string, place uint64) bool {
 	for range all(view, prefix, place) {
 		return true
