@@ -2,6 +2,8 @@ package raftstore
 
 import (
 	"bytes"
+	"context"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -102,3 +104,8 @@ func VerifyStream(b []byte) error {
 
 // SealValue gives a value as the stable store holds it.
 var SealValue = sealValue
+
+// AwaitQuorum waits until a quorum has responded to requests that were sent after a time.
+func (g *Group) AwaitQuorum(ctx context.Context, after time.Time) error {
+	return g.followed(ctx, g.raft.Load(), after)
+}
