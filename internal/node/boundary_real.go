@@ -94,5 +94,7 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, listed s
 		env.Sharing = nil
 		return launcher.Start(ctx, env, events)
 	}
-	return code{source: from, workers: newWorkers(start), close: launcher.Close}, nil
+	workers := newWorkers(start)
+	workers.logger = logger
+	return code{source: from, workers: workers, close: launcher.Close}, nil
 }

@@ -66,6 +66,9 @@ func (m *mask) event(e worker.Event) worker.Event {
 				f.Args = ""
 			}
 		}
+	case worker.Stray:
+		e.Error = string(m.bytes([]byte(e.Error)))
+		return e
 	case worker.Exited:
 		e.Tail, e.Log = m.replace.Replace(e.Tail), m.bytes(e.Log)
 		return e

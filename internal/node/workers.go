@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -28,8 +29,9 @@ type startWorker func(ctx context.Context, env messages.Environment, events func
 
 // workers gives the actors what a launcher starts, in the actors' words.
 type workers struct {
-	start startWorker
-	alive *atomic.Int64 // processes that were started and have not ended
+	start  startWorker
+	logger *slog.Logger
+	alive  *atomic.Int64 // processes that were started and have not ended
 	// variables gives the values of a processor's secrets, by the variables that functions find them in.
 	variables func(ctx context.Context, secrets []string) (map[string]string, error)
 	// token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
@@ -56,7 +58,9 @@ func (w workers) equip(ctx context.Context, env *messages.Environment) (end func
 	return end, nil
 }
 
-func newWorkers(start startWorker) workers { return workers{start: start, alive: new(atomic.Int64)} }
+func newWorkers(start startWorker) workers {
+	return workers{start: start, logger: slog.New(slog.DiscardHandler), alive: new(atomic.Int64)}
+}
 
 func (w workers) Start(ctx context.Context, env messages.Environment, events func(...actors.Event)) (actors.Worker, error) {
 	end, err := w.equip(ctx, &env)
@@ -66,15 +70,22 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 	masked := maskOf(env.Variables, env.Files)
 	w.alive.Add(1)
 	p, err := w.start(ctx, env, func(some ...worker.Event) {
-		all := make([]actors.Event, len(some))
-		for i, e := range some {
-			all[i] = eventOf(masked.event(e))
+		all := make([]actors.Event, 0, len(some))
+		for _, e := range some {
+			e = masked.event(e)
+			if stray, ok := e.(worker.Stray); ok {
+				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
+				continue
+			}
+			all = append(all, eventOf(e))
 			if _, ended := e.(worker.Exited); ended {
 				w.alive.Add(-1)
 				end()
 			}
 		}
-		events(all...)
+		if len(all) > 0 {
+			events(all...)
+		}
 	})
 	if err != nil {
 		w.alive.Add(-1)

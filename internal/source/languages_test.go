@@ -82,3 +82,36 @@ func TestFoldersOfProgramsAreModules(t *testing.T) {
 		t.Errorf("the programs are %v, %v", e.Programs, err)
 	}
 }
+
+func TestOnlyATypeMakesAJavaScriptArgumentRequired(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("node"); err != nil {
+		t.Skip("SKIPPED: there is no Node.js")
+	}
+	r := newRepository(t, map[string]string{"m.js": `/**
+ * @param {number} typed
+ * @param {string} [bracketed]
+ * @param {string|undefined} union
+ * @param {*} anything
+ */
+exports.f = function (typed, bracketed, union, anything, plain, preset = 1, {member}) { return plain && plain.unit }`})
+	_, functions, err := newSource(t).Inspect(t.Context(), r.processor("m"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var required, awaited []string
+	for _, p := range functions[0].Parameters {
+		if p.DefaultText == "" {
+			required = append(required, p.Name)
+		}
+		if !p.HasDefault {
+			awaited = append(awaited, p.Name)
+		}
+	}
+	if got := strings.Join(required, " "); got != "typed" {
+		t.Errorf("a call needs %s", got)
+	}
+	if got := strings.Join(awaited, " "); got != "typed union anything plain member" {
+		t.Errorf("a gate waits for %s", got)
+	}
+}

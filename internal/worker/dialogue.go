@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/elasticcode/flow/messages"
@@ -150,6 +151,8 @@ func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 		return Begun{Call: first.call, Attempt: first.attempt}, err
 	case frameLeft:
 		return d.left(binary.BigEndian.Uint64(body))
+	case frameStray:
+		return Stray{Call: strings.TrimSpace(string(body[:strayHeader])), Error: string(body[strayHeader:])}, nil
 	case frameLend:
 		return Lends{}, nil
 	case frameWant:

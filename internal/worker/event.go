@@ -39,6 +39,13 @@ type Lends struct{}
 // Wants says that it could go on, and waits for Resume.
 type Wants struct{}
 
+// Stray is an uncaught error that fails no call, such as the rejection of a promise that a
+// finished call did not await.
+type Stray struct {
+	Call  string // the id of the call that caused it; empty if it came from the module's top level
+	Error string // with its stack trace
+}
+
 // Done says how an attempt ended. Outcome is OK, EXCEPTION or BAD_RESULT, or RELEASED: with a
 // Failure for one that Terminate has interrupted, which tells where it stood, without one for an
 // attempt that never began, since Recall came at the same moment. The others (a crash, a time-out)
@@ -75,5 +82,6 @@ func (Ready) event()  {}
 func (Begun) event()  {}
 func (Lends) event()  {}
 func (Wants) event()  {}
+func (Stray) event()  {}
 func (*Done) event()  {}
 func (Exited) event() {}

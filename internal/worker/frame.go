@@ -42,9 +42,12 @@ const (
 	frameSaid  byte = 9  // how much of a running call is done, of how much, and what it has printed
 	frameWaits byte = 10 // a call waits for another's result; whether all others stand still meanwhile
 	frameGoes  byte = 11 // it goes on
+
+	frameStray byte = 12 // from a Node.js worker: the id of a call, or blanks, and an uncaught error
 )
 
 const (
+	strayHeader  = 36                     // call
 	callHeader   = 1 + 8 + 36 + 36 + 4    // type, sequence number, call, tracking, length of the target
 	targetHeader = 4 + 2                  // attempt, length of the function's name
 	resultHeader = 1 + 8 + 8 + 8          // whether the next call has begun, sequence number, started, ended
@@ -73,11 +76,15 @@ type signature struct {
 	Positional []string `json:"positional"`
 	Named      []string `json:"named"` // of a last parameter that is taken apart
 	Rest       bool     `json:"rest"`
+	Strings    []string `json:"strings,omitempty"` // declared as strings
 }
 
 func signatureOf(f *messages.Function) signature {
 	s := signature{Positional: []string{}, Named: []string{}}
 	for _, p := range f.GetParameters() {
+		if t := p.GetType(); t == "string" || t == "string null" || t == "null string" {
+			s.Strings = append(s.Strings, p.GetName())
+		}
 		switch p.GetKind() {
 		case messages.ArgumentKind_VAR_POSITIONAL:
 			s.Rest = true
@@ -195,6 +202,8 @@ func readFrame(r *bufio.Reader) (kind byte, body []byte, err error) {
 		fits = size == 1+8+1
 	case frameSaid:
 		fits = size >= 1+3*8
+	case frameStray:
+		fits = size >= 1+strayHeader
 	case frameResult:
 		fits = size >= 1+resultHeader
 	case frameDone:

@@ -212,3 +212,64 @@ func TestNodeJSRunsWhatCameTogether(t *testing.T) {
 		t.Errorf("the next gives %s", d.Result)
 	}
 }
+
+func TestNodeJSRejectsResultsThatWouldLoseTheirContent(t *testing.T) {
+	s := inNodeJS(t, `class Money { #cents = 5; get cents() { return this.#cents } }
+class Empty { method() {} }
+exports.make = (code) => eval("(" + code + ")")`, takes("make", "code"))
+	expect[Ready](s)
+	for code, want := range map[string]string{
+		`new Response('x')`: "of type Response", `{ h: new Headers({ a: 'b' }) }`: `at "h", is of type Headers`, `[/a/]`: "of type RegExp",
+		`new URLSearchParams('a=1')`: "of type URLSearchParams", `new Blob(['x'])`: "of type Blob", `new WeakMap()`: "of type WeakMap",
+		`new Money()`: "of type Money", `require('stream').Readable.from([])`: "of type Readable", `new Map([[{}, 1]])`: "a key of type Object", `{ '': NaN }`: "is NaN",
+	} {
+		if d := s.call("make", `"`+code+`"`); d.Outcome != messages.Outcome_BAD_RESULT || !strings.Contains(d.Failure.GetMessage(), want) {
+			t.Errorf("%s returns %s %v, want %s", code, d.Result, d.Failure, want)
+		}
+	}
+	d := s.call("make", `"[{}, new Empty(), Object.create(null), new URL('a:b'), new Number(1), new Map(), require('querystring').parse('')]"`)
+	if string(d.Result) != `[{},{},{},"a:b",1,{},{}]` {
+		t.Errorf("got %s %v", d.Result, d.Failure)
+	}
+}
+
+func TestNodeJSStrayErrorFailsNoOtherCall(t *testing.T) {
+	s := inNodeJS(t, `
+let release;
+const later = () => new Promise((resolve) => { release = resolve });
+const settle = () => new Promise((resolve) => setTimeout(resolve, 1));
+let thrown;
+exports.rejects = () => { later().then(() => { setImmediate(thrown); throw new Error("stray") }) }
+exports.timer = () => { later().then(() => setTimeout(() => { setImmediate(thrown); throw new Error("stray") })) }
+exports.innocent = () => new Promise((resolve) => { thrown = () => resolve("done"); release() })
+exports.immediately = () => { Promise.reject(new Error("stray")) }
+exports.own = () => new Promise(() => { settle().then(() => { throw new Error("own") }) })
+
+let child;
+exports.connect = () => { child = require("child_process").spawn("cat") }
+exports.query = () => new Promise(() => { child.stdout.once("data", () => { throw new Error("own") }); child.stdin.write("x") })
+`)
+	expect[Ready](s)
+	logged := func(call messages.CallID) {
+		t.Helper()
+		if stray := expect[Stray](s); stray.Call != call.String() || !strings.Contains(stray.Error, "Error: stray") || !strings.Contains(stray.Error, "functions.cjs") {
+			t.Errorf("logged %+v, want the call %s", stray, call)
+		}
+	}
+	logged(s.call("immediately").Call)
+	for _, function := range []string{"rejects", "timer"} {
+		cause := s.call(function).Call
+		s.send("innocent")
+		expect[Begun](s)
+		logged(cause)
+		if d := expect[*Done](s); string(d.Result) != `"done"` || len(d.Log) > 0 {
+			t.Errorf("after %s: got %s %v with the log %q", function, d.Result, d.Failure, d.Log)
+		}
+	}
+	s.call("connect")
+	for _, function := range []string{"own", "query"} {
+		if d := s.call(function); d.Failure.GetMessage() != "own" {
+			t.Errorf("%s: got %s %v", function, d.Result, d.Failure)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package worker
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -79,8 +80,73 @@ if [[ $0 -ef $BASH_SOURCE ]]; then echo main; fi
 	}
 }
 
+func TestNumbersKeepTheirSpellingBetweenScripts(t *testing.T) {
+	s := inShell(t, `echo "the setup prints"
+same() { echo "$1$named"; }
+all() { echo "$FLOW_ARGUMENTS"; }
+`, nil)
+	expect[Ready](s)
+	for printed, want := range map[string]string{
+		`3.10`: `3.10`, `3.1`: `3.1`, `-0`: `-0`, `1.50e+03`: `1.50e+03`, `0.12345678901234567890`: `0.12345678901234567890`,
+		`1234e56`: `"1234e56"`, `0E0`: `"0E0"`, `007`: `"007"`, `1.0e+999`: `"1.0e+999"`,
+		`{"v": [3.10, "é", null]}`: `{"v":[3.10,"é",null]}`, `["\ud800", 1.10]`: `["\ud800",1.10]`,
+	} {
+		d := s.call("same", strconv.Quote(printed))
+		if string(d.Result) != want {
+			t.Errorf("printing %s returns %s %v, want %s", printed, d.Result, d.Failure, want)
+		}
+		if strings.Contains(printed, "ud800") {
+			continue // a lone surrogate cannot be an argument
+		}
+		for _, argument := range []string{want, "named=" + want} {
+			if next := s.call("same", argument); string(next.Result) != want {
+				t.Errorf("passing %s returns %s %v", argument, next.Result, next.Failure)
+			}
+		}
+	}
+	if d := s.call("all", "3.10", "x=1.0e3"); string(d.Result) != `[3.10,{"x":1.0e3}]` {
+		t.Errorf("FLOW_ARGUMENTS is %s", d.Result)
+	}
+}
+
+func TestScriptCanKeepItsStandardOutput(t *testing.T) {
+	s := inShell(t, "exec 3>&1 1>&2\nf() { echo noise; echo result >&3; }\n", nil)
+	expect[Ready](s)
+	if d := s.call("f"); string(d.Result) != `"result"` {
+		t.Errorf("got %s %v", d.Result, d.Failure)
+	}
+}
+
+func TestStringParameterGetsTheSpellingOfANumber(t *testing.T) {
+	declared := takes("f", "a", "b", "*", "c")
+	declared.Parameters[0].Type, declared.Parameters[2].Type = "string", "string null"
+	for name, begin := range map[string]func(*testing.T) *subject{
+		"Python": func(t *testing.T) *subject {
+			return start(t, "from typing import Optional\ndef f(a: str, b, *, c: Optional[str] = None): return [a, b, c]\n")
+		},
+		"Node.js": func(t *testing.T) *subject {
+			return inNodeJS(t, "exports.f = (a, b, {c = null}) => [a, b, c]", declared)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := begin(t)
+			expect[Ready](s)
+			for arguments, want := range map[string]string{
+				`3.10 3.10 c=12345678901234567890`: `["3.10",3.1,"12345678901234567890"]`,
+				`a=-1.0 b="2" c=null`:              `["-1.0","2",null]`,
+				`true 1`:                           `[true,1,null]`,
+			} {
+				if d := s.call("f", strings.Fields(arguments)...); string(d.Result) != want {
+					t.Errorf("f(%s) returns %s %v, want %s", arguments, d.Result, d.Failure, want)
+				}
+			}
+		})
+	}
+}
+
 func TestProgramsSayWhyTheyDoNotStart(t *testing.T) {
-	for code, want := range map[string]string{"echo\n": "no first line like #!", "#!/bin/sh\r\n": "CRLF", "#!/usr/bin/env sh\r\n": "CRLF", "#!/no/ruby\n": "missing: /no/ruby"} {
+	for code, want := range map[string]string{"echo\n": "no first line like #!", "#!/bin/sh\r\n": "CRLF", "#!/usr/bin/env sh\r\n": "CRLF", "#!/no/ruby\n": "missing: /no/ruby",
+		"\ufeff#!/bin/sh\n": "byte order mark", "#!/usr/bin/env bash\n\r\n": "CRLF"} {
 		s := inShell(t, code, map[string]string{"f": "functions.sh"})
 		expect[Ready](s)
 		if f := s.call("f").Failure; !strings.Contains(f.GetMessage(), want) {

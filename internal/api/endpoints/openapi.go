@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -89,7 +90,7 @@ func (f function) schema() object {
 		case messages.ArgumentKind_VAR_POSITIONAL:
 		default:
 			property := typesOf(p).schema()
-			if a.GetHasDefault() {
+			if target.Optional(a) {
 				property["description"] = "default " + a.GetDefaultText()
 			} else {
 				required = append(required, p.Name)

@@ -15,6 +15,10 @@ type signature struct {
 	parameters []*messages.Object // of kind argument, by position
 }
 
+// Optional reports whether a call can omit an argument. A JavaScript parameter without a type has only
+// the default text "undefined": calls can omit it, but a gate waits for it.
+func Optional(a *messages.Argument) bool { return a.GetHasDefault() || a.GetDefaultText() != "" }
+
 // String writes the signature as Python does.
 func (s signature) String() string {
 	var b strings.Builder
@@ -42,7 +46,7 @@ func (s signature) String() string {
 			}
 		}
 		b.WriteString(p.Name)
-		if p.GetArgument().GetHasDefault() {
+		if Optional(p.GetArgument()) {
 			b.WriteString("=" + p.GetArgument().GetDefaultText())
 		}
 	}
@@ -76,7 +80,7 @@ func (s signature) check(args *messages.Arguments) error {
 			}
 		case named[p.Name] && kind != messages.ArgumentKind_POSITIONAL_ONLY:
 			delete(named, p.Name)
-		case !p.GetArgument().GetHasDefault():
+		case !Optional(p.GetArgument()):
 			missing = append(missing, p.Name)
 		}
 	}

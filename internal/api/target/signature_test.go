@@ -78,3 +78,12 @@ func TestSignaturesReadAsInPython(t *testing.T) {
 		t.Error("an argument given twice is taken")
 	}
 }
+
+func TestUntypedJavaScriptParameterCanBeOmitted(t *testing.T) {
+	options := parameter("options", messages.ArgumentKind_POSITIONAL_OR_KEYWORD, "undefined")
+	options.GetArgument().HasDefault = false
+	s := signature{function: "show", parameters: []*messages.Object{options}}
+	if err := s.check(&messages.Arguments{}); err != nil {
+		t.Error(err)
+	}
+}

@@ -133,6 +133,9 @@ function memberOf(name, annotation) {
   return '';
 }
 
+/** Reports whether a declared type accepts undefined. An empty one does. @param {string} type */
+const allowsUndefined = (type) => !type.trim() || type.split('|').some((part) => /^(any|unknown|undefined|void|[*?])$/.test(part.trim()));
+
 /** The parameters of a function. Those of a last one that is taken apart, {one, two = 2}, come by name. @param {Node} f @param {string} text @param {string} doc */
 function parameters(f, text, doc) {
   /** @type {Parameter[]} */
@@ -140,7 +143,11 @@ function parameters(f, text, doc) {
   const add = (/** @type {string} */ name, /** @type {number} */ kind, /** @type {Node} */ preset = undefined, declared = '', optional = false) => {
     const absent = optional || declared.startsWith('?') ? 'undefined' : '';
     const shown = preset ? text.slice(preset.start, preset.end).slice(0, 1000) : absent;
-    all.push({ name, kind, has_default: shown !== '', default_text: shown, type: declared.replace(/^\??\s*:?/, '') });
+    const type = declared.replace(/^\??\s*:?/, '');
+    // JavaScript passes undefined for a missing argument, so only a type makes one required. Without
+    // has_default, a call can omit the argument, but a gate still waits for it.
+    const omittable = kind !== VAR_POSITIONAL && allowsUndefined(type);
+    all.push({ name, kind, has_default: shown !== '', default_text: shown || (omittable ? 'undefined' : ''), type });
   };
   const one = (/** @type {Node} */ p, /** @type {number} */ i) => {
     const preset = p.type === 'AssignmentPattern' ? p.right : undefined;

@@ -4,11 +4,12 @@
 const { pathToFileURL } = require('node:url');
 const Loader = require('node:module');
 const { join } = require('node:path');
+const { decode, decodeNumbersAsText } = require('./values.cjs');
 
 /**
  * What was read of a function's parameters: names by position, those of a last parameter that is taken apart, `{one, two}`,
- * and whether it takes any number more.
- * @typedef {{positional: string[], named: string[], rest: boolean}} Signature
+ * whether it takes any number more, and which are declared as strings.
+ * @typedef {{positional: string[], named: string[], rest: boolean, strings?: string[]}} Signature
  */
 
 /** A text that is put in the place of a function. @typedef {{function: string, code: string}} Override */
@@ -22,6 +23,8 @@ function isEmpty(o) {
   for (const _ in o) return false;
   return true;
 }
+
+const isNumber = (/** @type {unknown} */ value) => typeof value === 'number' || typeof value === 'bigint';
 
 class Module {
   /** @param {string} name @param {Record<string, Signature>} signatures */
@@ -76,11 +79,18 @@ class Module {
 
   /**
    * Puts arguments into the order in which a function takes them; what it may put values in for plugs and output, too.
-   * @param {string} name @param {any[]} values the last holds those that came by name
+   * @param {string} name @param {string} json an array, whose last element holds the named arguments
    */
-  bind(name, values) {
+  bind(name, json) {
+    /** @type {any[]} */
+    const values = decode(json);
     const named = values.pop();
     const signature = this.signatures[name] ?? { positional: [], named: [], rest: true };
+    for (const parameter of signature.strings ?? []) {
+      const at = signature.positional.indexOf(parameter);
+      if (isNumber(values[at])) values[at] = decodeNumbersAsText(json)[at];
+      else if (isNumber(named[parameter])) named[parameter] = decodeNumbersAsText(json).pop()[parameter];
+    }
     if (values.length === signature.positional.length && !signature.named.length && isEmpty(named)) return { values, routed: NOTHING }; // as most are
     /** @type {Record<string, object>} */
     const routed = {};

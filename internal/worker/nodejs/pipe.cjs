@@ -9,7 +9,7 @@ const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // what a pipe holds
 const [HELLO, STAYS] = [2, 4];
-const [READY, BEGUN, RESULT, DONE, LEFT] = [1, 2, 3, 4, 5];
+const [READY, BEGUN, RESULT, DONE, LEFT, STRAY] = [1, 2, 3, 4, 5, 12];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT] = [1, 2, 5, 6];
 const IDS = 36; // bytes of an id
 
@@ -181,6 +181,13 @@ function writeAnswer(seq, answer, next) {
   writeAll(ANSWERS, frame);
 }
 
+/** Reports an uncaught error that fails no call. @param {string} call the id of its origin, or empty @param {Buffer} text */
+function writeStray(call, text) {
+  const frame = Buffer.concat([Buffer.of(0, 0, 0, 0, STRAY), Buffer.from(call.padEnd(IDS), 'latin1'), text]);
+  frame.writeUInt32BE(frame.length - 4);
+  writeAll(ANSWERS, frame);
+}
+
 const writeReady = () => writeAll(ANSWERS, Buffer.from([0, 0, 0, 1, READY]));
 
-module.exports = { REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, Requests, readHello, writeAll, writeBegun, writeAnswer, writeReady };
+module.exports = { REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, Requests, readHello, writeAll, writeBegun, writeAnswer, writeStray, writeReady };

@@ -6,10 +6,11 @@ const { performance } = require('node:perf_hooks'); // the global is a getter
 const pipe = require('./pipe.cjs');
 const { Live } = require('./live.cjs');
 const { Log, capture } = require('./printing.cjs');
-const { BadResult, decode, encode } = require('./values.cjs');
+const { BadResult, encode } = require('./values.cjs');
 const { Module, NOTHING } = require('./module.cjs');
 const { bounded, failure } = require('./failures.cjs');
 const { Variables } = require('./state.cjs');
+const { Strays } = require('./strays.cjs');
 
 /**
  * @typedef {InstanceType<typeof pipe.Requests>} Request
@@ -66,6 +67,7 @@ class Runner {
     this.interrupt = null;
     this.aborts = new AbortController();
     this.variables = new Variables();
+    this.strays = new Strays();
     this.started = this.since = 0;
     /** The function that was called last, what it belongs to, and its name. @type {Function} */
     this.call = () => {};
@@ -86,7 +88,7 @@ class Runner {
         throw new Exit(Number(code ?? process.exitCode ?? 0));
       }
     );
-    process.on('uncaughtException', (error) => this.lost(error));
+    process.on('uncaughtException', (error, kind) => this.lost(error, kind));
     pipe.writeReady();
   }
 
@@ -178,14 +180,20 @@ class Runner {
         [this.call, this.holder] = this.module.find(name);
         this.name = name;
       }
-      const bound = this.module.bind(name, decode(request.arguments));
+      const bound = this.module.bind(name, request.arguments);
       routed = bound.routed;
-      const value = this.call.apply(this.holder, bound.values);
+      const value = this.strays.origin.run({ seq: request.seq, id: request.call }, this.invoke, bound.values);
       return typeof value?.then === 'function' ? this.wait(value, routed) : this.result(value, routed);
     } catch (error) {
       return this.failure(error, routed);
     }
   }
+
+  /** Calls the function. A thenable, such as a query builder, starts its work in the call's context too. @param {unknown[]} values */
+  invoke = (values) => {
+    const value = this.call.apply(this.holder, values);
+    return typeof value?.then === 'function' ? Promise.resolve(value) : value;
+  };
 
   /** Waits for a promise, or for what ends the call from outside. @param {Promise<unknown>} value @param {Record<string, object>} routed */
   async wait(value, routed) {
@@ -231,8 +239,9 @@ class Runner {
     return this.answer(pipe.EXCEPTION, error instanceof Retry ? String(Math.round(error.after * 1000)) : '', texts);
   }
 
-  /** Is told of an error that nobody caught: it is the running call's, if one waits. @param {Error} error */
-  lost(error) {
+  /** Handles an error that nothing caught. @param {Error} error @param {string} kind */
+  lost(error, kind) {
+    if (this.strays.unrelated(kind, this.interrupt ? this.log.seq : null)) return this.strays.report(error);
     if (this.interrupt) return this.interrupt(error);
     pipe.writeAll(2, Buffer.from(`${error?.stack ?? error}\n`));
     exit(1);

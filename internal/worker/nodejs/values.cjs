@@ -11,8 +11,10 @@ const MARKED = new RegExp(`"${MARK.replace(/[+/]/g, '\\$&')}(-?\\d+)"`, 'g');
 
 const isNumberPart = (/** @type {number} */ c) => (c >= 48 && c <= 57) || c === 46 || c === 43 || c === 45 || c === 69 || c === 101;
 
-/** Puts whole numbers that a number cannot hold into marked texts. @param {string} text */
-function mark(text) {
+const isUnsafeInteger = (/** @type {string} */ number) => /^-?\d+$/.test(number) && !Number.isSafeInteger(Number(number));
+
+/** Turns selected numbers of a JSON text into strings. @param {string} text @param {(number: string) => boolean} selects @param {string} prefix */
+function quoteNumbers(text, selects, prefix) {
   let out = '';
   let from = 0;
   for (let i = 0; i < text.length; i++) {
@@ -23,8 +25,8 @@ function mark(text) {
       const begin = i;
       while (isNumberPart(text.charCodeAt(i + 1))) i++;
       const number = text.slice(begin, i + 1);
-      if (/^-?\d+$/.test(number) && !Number.isSafeInteger(Number(number))) {
-        out += `${text.slice(from, begin)}"${MARK}${number}"`;
+      if (selects(number)) {
+        out += `${text.slice(from, begin)}"${prefix}${number}"`;
         from = i + 1;
       }
     }
@@ -35,7 +37,26 @@ function mark(text) {
 /** Reads JSON. Whole numbers beyond 2**53 are BigInts: none loses a digit. @param {string} text */
 function decode(text) {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
-  return JSON.parse(mark(text), (_, value) => (typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value));
+  return JSON.parse(quoteNumbers(text, isUnsafeInteger, MARK), (_, value) => (typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value));
+}
+
+/** Reads JSON, with each number as the string that spells it. @param {string} text */
+const decodeNumbersAsText = (text) => JSON.parse(quoteNumbers(text, () => true, ''));
+
+/**
+ * Reports whether JSON would write an object as {} although it has content: a Response, a RegExp, or an instance
+ * whose state is private.
+ * @param {any} value
+ */
+function isOpaque(value) {
+  if (value === null || typeof value !== 'object' || Array.isArray(value)) return false;
+  let prototype = Object.getPrototypeOf(value);
+  if (prototype === null || prototype === Object.prototype || Object.keys(value).length) return false;
+  if (value instanceof Number || value instanceof String || value instanceof Boolean) return false;
+  if (Object.prototype.toString.call(value) !== '[object Object]' || value[Symbol.iterator]) return true;
+  for (; prototype && Object.getPrototypeOf(prototype); prototype = Object.getPrototypeOf(prototype))
+    if (Object.values(Object.getOwnPropertyDescriptors(prototype)).some((member) => member.get)) return true;
+  return false;
 }
 
 /** Says what a value is, for who is told that it is no JSON. @param {unknown} value */
@@ -54,7 +75,7 @@ function encode(value, what, most) {
   let large = false;
   /** @type {(this: any, key: string, value: any) => unknown} */
   const replace = function (key, inner) {
-    const own = key === '' ? value : this[key]; // before its toJSON
+    const own = this[key]; // before its toJSON
     const refuse = (/** @type {string} */ why) => new BadResult(`${what}${key === '' ? '' : `, at ${JSON.stringify(key)},`} ${why}`);
     switch (typeof own) {
       case 'bigint':
@@ -72,7 +93,10 @@ function encode(value, what, most) {
         return inner;
     }
     if (own === null || Array.isArray(own)) return inner;
-    if (own instanceof Map) return Object.fromEntries(own);
+    if (own instanceof Map) {
+      for (const name of own.keys()) if (typeof name === 'object' && name !== null) throw refuse(`is a Map with a key of type ${kindOf(name)}; keys in JSON are strings`);
+      return Object.fromEntries(own);
+    }
     if (own instanceof Set) return [...own];
     if (own instanceof Date && Number.isNaN(own.getTime())) throw refuse('is an invalid date');
     if (own instanceof Promise) throw refuse('is a promise; await it');
@@ -83,6 +107,8 @@ function encode(value, what, most) {
     }
     if (typeof own.next === 'function' && (own[Symbol.iterator] || own[Symbol.asyncIterator]))
       throw refuse('gives its values one by one; return an array of them');
+    if (inner === own && own[Symbol.asyncIterator]) throw refuse(`is of type ${kindOf(own)}, a stream; read it and return its content`);
+    if (isOpaque(inner)) throw refuse(`is of type ${kindOf(inner)}, which is not JSON; return its content as a plain object or a string`);
     return inner;
   };
   let text;
@@ -99,4 +125,4 @@ function encode(value, what, most) {
   return text;
 }
 
-module.exports = { BadResult, decode, encode };
+module.exports = { BadResult, decode, decodeNumbersAsText, encode };

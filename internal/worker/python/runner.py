@@ -121,8 +121,10 @@ class Runner:
         sys.path[0:1] = self.hello["paths"]
         sys.path.append(os.path.join(HERE, "packages"))  # behind what the repository asks for
         if self.hello.get("shell"):
+            from flow_runner.numerals import ARGUMENTS
             from flow_runner.scripts import Scripts
 
+            self.decode = ARGUMENTS.scan_once
             self.module: Module | Scripts = Scripts(self.hello)
         else:
             self.module = Module(self.hello)
@@ -192,6 +194,8 @@ class Runner:
             function = self.function
             positional, _ = self.decode(data[arguments:end].decode(), 0)
             named = positional.pop()
+            if function.strings:
+                function.keep_strings(positional, named, data[arguments:end])
             routed = function.route(named) if function.routes else None
             context = copy_context() if state.decimal is None else state.context()
             try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import importlib.util
 import inspect
+import json
 import linecache
 import sys
 
@@ -13,6 +14,9 @@ if TYPE_CHECKING:
     from types import ModuleType
     from typing import Any, Callable
 
+# How an annotation is printed that allows a string and no number.
+STRING = {"<class 'str'>", "str", "str | None", "None | str", "Optional[str]", "typing.Optional[str]"}
+
 
 class Function:
     """One function of the module, and what has to be known to call it."""
@@ -20,6 +24,7 @@ class Function:
     def __init__(self, name: str, function: Callable):
         self.name, self.function = name, function
         self.routes: tuple[str, ...] = ()
+        self.strings: list[tuple[int, str]] = []  # position and name of the parameters that are declared as strings
         try:
             parameters = inspect.signature(function).parameters
             self.signature = name + str(inspect.signature(function))
@@ -28,6 +33,18 @@ class Function:
             return
         named = (inspect.Parameter.KEYWORD_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
         self.routes = tuple(n for n in ("plugs", "output") if n in parameters and parameters[n].kind in named)
+        if not hasattr(function, "__wrapped__"):  # a decorator can shift the arguments
+            self.strings = [(sys.maxsize if p.kind == p.KEYWORD_ONLY else at, p.name) for at, p in enumerate(parameters.values())
+                            if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD) and str(p.annotation) in STRING]
+
+    def keep_strings(self, positional: list, named: dict[str, Any], text: bytes) -> None:
+        """Replaces a number for a string parameter with its spelling in text, the JSON of all arguments."""
+        for at, name in self.strings:
+            if at < len(positional):
+                if type(positional[at]) in (int, float):
+                    positional[at] = json.loads(text, parse_int=str, parse_float=str)[at]
+            elif type(named.get(name)) in (int, float):
+                named[name] = json.loads(text, parse_int=str, parse_float=str)[-1][name]
 
     def route(self, named: dict[str, Any]) -> dict[str, dict]:
         """Fills the arguments plugs and output that the call does not; what is put in goes back with the answer."""

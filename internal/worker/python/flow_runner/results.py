@@ -21,6 +21,13 @@ def finite(value: float) -> str:
     return float.__repr__(value)
 
 
+class Verbatim:
+    """JSON text that is written as it is."""
+
+    def __init__(self, text: str):
+        self.text = text
+
+
 # How values are written that hold no others. json does the same, but takes longer to find out.
 PLAIN: dict[type, Callable[[Any], str]] = {
     str: json.encoder.encode_basestring,
@@ -28,6 +35,7 @@ PLAIN: dict[type, Callable[[Any], str]] = {
     float: finite,
     bool: lambda value: "true" if value else "false",
     type(None): lambda _: "null",
+    Verbatim: lambda value: value.text,
 }
 SURE = frozenset(PLAIN) - {float}  # their values are always JSON
 

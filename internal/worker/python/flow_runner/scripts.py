@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import errno
-import json
-import math
 import os
 import re
 import select
@@ -13,6 +11,8 @@ import subprocess
 import sys
 
 from .functions import Function
+from .numerals import OUTPUT, dumps
+from .results import Verbatim
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -27,6 +27,7 @@ CRLF = "its lines end with CRLF; save it with LF"
 SOURCE = 'source "$1" : "${@:2}"; source "$2"; shift 2; "$@"'
 # For a script whose last line is a condition, as in [[ $0 == "$BASH_SOURCE" ]] && main: with set -e it would end here.
 SOURCE_OF_GUARDED = 'source "$1" : "${@:2}" || :; source "$2"; shift 2; "$@"'
+HASH = re.compile(r"[0-9]+[eE][0-9]+")  # JSON for a number, but programs print exponents with a sign
 OVERRIDES = "overrides.sh"  # in the worker's directory
 
 # Variables that tell shells, loaders and common tools what to run or where to connect. A caller's argument must not.
@@ -53,7 +54,10 @@ class Scripts:
         self.source, self.overrides = SOURCE, os.devnull
         if not self.programs:
             with open(self.file, encoding="utf-8", errors="replace") as script:
-                self.source = SOURCE_OF_GUARDED if "&&" in script.read().rstrip().rpartition("\n")[2] else SOURCE
+                text = script.read()
+            self.source = SOURCE_OF_GUARDED if "&&" in text.rstrip().rpartition("\n")[2] else SOURCE
+            if not re.search(r"\bexec\s+[\d{&]*\w*\}?[<>]", text):  # a script that redirects its own output needs the real one
+                self.source = self.source.replace('"${@:2}"', '"${@:2}" >&2', 1)  # what the setup prints is not part of the result
         if hello.get("overrides"):
             self.overrides = os.path.abspath(OVERRIDES)
             with open(self.overrides, "w", encoding="utf-8") as texts:
@@ -69,7 +73,7 @@ class Scripts:
 
     def run(self, name: str, argv: list[str], values: tuple, named: dict[str, Any]) -> Any:
         check(values, named)
-        environment = {**os.environ, "FLOW_ARGUMENTS": json.dumps([*values, named] if named else values, ensure_ascii=False)}
+        environment = {**os.environ, "FLOW_ARGUMENTS": dumps([*values, named] if named else values)}
         environment.update((key, word(value)) for key, value in named.items())
         said = Said()
         try:
@@ -95,6 +99,8 @@ class Scripts:
             last = said.last or printed.strip().rpartition("\n")[2][:LAST]
             if status == NOT_FOUND and name in self.programs and first_line(argv[0]).endswith(b"\r\n"):
                 last = CRLF  # env looks for an interpreter whose name ends with CR, and speaks of options
+            elif "\\r'" in last:  # how bash quotes a word that ends with CR
+                last += " (a script has lines that end with CRLF; save it with LF)"
             raise ExitStatus("%s %s%s" % (name, how, last and ": " + last))
         return value_of(output)
 
@@ -120,6 +126,8 @@ def why_not(program: str, error: OSError) -> str:
     if error.errno not in (errno.ENOENT, errno.ENOEXEC) or not os.path.isfile(program):
         return str(error.strerror)
     first = first_line(program)
+    if first.startswith(b"\xef\xbb\xbf"):
+        return "the file starts with a byte order mark; save it without one"
     if not first.startswith(b"#!"):
         return "it is no program for this machine, and has no first line like #!/bin/sh"
     if first.endswith(b"\r\n"):
@@ -170,18 +178,7 @@ def end(process: subprocess.Popen) -> None:
 
 def word(value: Any) -> str:
     """Gives a value as a word of a command line: a text as it is, all else as JSON."""
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
-
-
-def refuse(constant: str) -> None:
-    raise ValueError(constant + " is not JSON")
-
-
-def finite(number: str) -> float:
-    """Refuses what only looks like a number, such as the hash 12345e678."""
-    if math.isinf(float(number)):
-        refuse(number)
-    return float(number)
+    return value if isinstance(value, str) else dumps(value)
 
 
 def value_of(output: bytes) -> Any:
@@ -191,7 +188,11 @@ def value_of(output: bytes) -> Any:
         text = text[:-1]
     if not text:
         return None
+    if HASH.fullmatch(text):
+        return text
     try:
-        return json.loads(text, parse_constant=refuse, parse_float=finite)
+        value = OUTPUT.decode(text)
     except ValueError:
         return text
+    # A lone surrogate is not UTF-8, and backslashreplace writes its JSON escape.
+    return Verbatim(dumps(value, ",", ":").encode("utf-8", "backslashreplace").decode())

@@ -293,6 +293,8 @@ class Together:
                 raise error or AttributeError(call.function)
             positional, _ = runner.decode(arguments.decode(), 0)
             named = positional.pop()
+            if function.strings:
+                function.keep_strings(positional, named, arguments)
             routed = function.route(named) if function.routes else None
             try:
                 value = await function.function(*positional, **named)

@@ -1,0 +1,44 @@
+'use strict';
+// Errors that nothing catches, and the calls that caused them.
+
+const { AsyncLocalStorage, executionAsyncResource } = require('node:async_hooks');
+const { performance } = require('node:perf_hooks');
+const { writeStray } = require('./pipe.cjs');
+const { failure } = require('./failures.cjs');
+
+const MAX_REPORTS = 60; // per minute: a forgotten interval must not flood the node's log
+const MAX_REPORT = 4096; // bytes
+
+class Strays {
+  constructor() {
+    /** The call whose code is running. It follows promises and callbacks. @type {AsyncLocalStorage<{seq: number, id: string}>} */
+    this.origin = new AsyncLocalStorage();
+    this.minute = 0;
+    this.reports = 0;
+  }
+
+  /**
+   * Reports whether an uncaught error is unrelated to the call that is waiting.
+   *
+   * An exception in an I/O callback can be related even if an earlier call is its origin: that call may have opened
+   * a pooled connection. If it were ignored, the waiting call would never end.
+   * @param {string} kind as passed to the uncaughtException event @param {number | null} waiting its sequence number
+   */
+  unrelated(kind, waiting) {
+    const origin = this.origin.getStore();
+    if (origin && origin.seq === waiting) return false;
+    if (kind === 'unhandledRejection') return true;
+    return origin !== undefined && (waiting === null || ['Timeout', 'Immediate'].includes(executionAsyncResource().constructor?.name));
+  }
+
+  /** Sends an error to the node's log. The log of its call is already stored. @param {unknown} error */
+  report(error) {
+    const minute = Math.floor(performance.now() / 60_000);
+    if (minute !== this.minute) [this.minute, this.reports] = [minute, 0];
+    if (++this.reports > MAX_REPORTS) return;
+    const [, message, stack] = failure(error, MAX_REPORT);
+    writeStray(this.origin.getStore()?.id ?? '', stack.length ? stack : message);
+  }
+}
+
+module.exports = { Strays };
