@@ -106,6 +106,7 @@ func leadsTo(o *messages.Object, set func(field string) bool) (needs []Need) {
 			needs = append(needs, on(to.kind, to.name, to.right))
 		}
 	}
+	needs = append(needs, sinkAddress(o.GetSink(), set)...)
 	if name := o.GetSink().GetSecret(); name != "" && set("sink.secret") {
 		needs = append(needs, on(messages.Kind_KIND_SECRET, name, ReadSecret))
 	}
@@ -143,6 +144,7 @@ const apart = "apart"
 // the rest are different rights.
 func update(m *messages.UpdateRequest) []Need {
 	needs := leadsTo(m.Object, func(field string) bool { return slices.Contains(m.Fields, field) })
+	needs = append(needs, sinkSecretRemoval(m)...)
 	if slices.Contains(m.Fields, "owner") {
 		needs = append(needs, owner(m.Object.GetOwner())...)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // postgresURL splits a libpq URL into its scheme with user, its hosts, its path and its query.
-var postgresURL = regexp.MustCompile(`^(postgres(?:ql)?://(?:[^/?]*@)?)([^/?]*)([^?]*)\??(.*)$`)
+var postgresURL = regexp.MustCompile(`(?is)^(postgres(?:ql)?://(?:[^/?]*@)?)([^/?]*)([^?]*)\??(.*)$`)
 
 // standardPostgresURL rewrites what libpq accepts and net/url does not. A list of hosts or a
 // percent-encoded socket directory moves into the query, and # is an ordinary character.

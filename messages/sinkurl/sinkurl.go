@@ -60,6 +60,9 @@ func ParseStored(text string) (Address, error) {
 		return a, errPassword
 	}
 	if a.Kind == PostgreSQL {
+		if !postgresURL.MatchString(text) {
+			return a, errSyntax
+		}
 		_, err := a.PostgresParameters()
 		return a, err
 	}
@@ -113,6 +116,7 @@ func (a Address) String() string {
 		return "file://" + a.Dir()
 	}
 	u := *a.URL
+	u.OmitHost = false // Otherwise a path that starts with two slashes becomes a host.
 	if u.Host == "" && u.Path == "" {
 		u.Path = "/" // Otherwise net/url omits the slashes after the scheme.
 	}

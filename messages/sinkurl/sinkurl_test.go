@@ -2,6 +2,7 @@ package sinkurl_test
 
 import (
 	"maps"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -111,5 +112,30 @@ func TestUsesNodeIdentity(t *testing.T) {
 		if got := [2]bool{a.UsesNodeIdentity(false), a.UsesNodeIdentity(true)}; got != want {
 			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
+	}
+}
+
+// Permissions are checked on the typed address, but the node connects to the stored one.
+func TestTypedAndStoredAddressesAgree(t *testing.T) {
+	starts := []string{"postgres://me@db/x", "POSTGRES://me@db/x", "postgres://me@db", "postgres:/", "s3://b", "S3://b", "s3://KEY@h/b", "s3:/"}
+	pieces := []string{"/", "?", "#", "&", ",", ":", "@", "%2F", "%0A", "\n", " ", "x", "5", "[::1]", "?host=/tmp", "&user=", "tls=false", "?endpoint=http://h"}
+	random, valid := rand.New(rand.NewPCG(1, 2)), 0
+	for range 5000 {
+		text := starts[random.IntN(len(starts))]
+		for range random.IntN(5) {
+			text += pieces[random.IntN(len(pieces))]
+		}
+		typed, err := sinkurl.Parse(text)
+		if err != nil {
+			continue
+		}
+		valid++
+		stored, err := sinkurl.ParseStored(typed.String())
+		if err != nil || stored.UsesNodeIdentity(true) != typed.UsesNodeIdentity(true) || stored.UsesNodeIdentity(false) != typed.UsesNodeIdentity(false) {
+			t.Fatalf("%q is stored as %q, which means something else: %v", text, typed, err)
+		}
+	}
+	if valid < 1000 {
+		t.Errorf("only %d addresses were valid", valid)
 	}
 }
