@@ -12,7 +12,7 @@ import (
 )
 
 var sinkFields = []field{
-	{path: "sink.to", long: "to", short: "t", required: true, usage: "where it writes: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST or s3://KEY@HOST/BUCKET, without a password"},
+	{path: "sink.to", long: "to", short: "t", required: true, usage: "address without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX or s3://KEY@HOST/BUCKET"},
 	{path: "sink.sockets", long: "sockets", short: "s", form: asWords, usage: "names of the sockets whose ended calls it gets, parted by commas; * stands for any text (default all)"},
 	{path: "sink.secret", long: "secret", usage: "name of the secret that is its password: flowcli add secret"},
 	{path: "sink.description", long: "description", short: "d", usage: "what it is for"},

@@ -122,6 +122,8 @@ type place struct {
 	mu      sync.Mutex
 	down    bool
 	refuses string
+	denies  string              // a socket whose calls fail
+	most    int                 // calls that one write stores before it fails; 0: all
 	hangs   chan struct{}       // writes wait until it is closed, whatever their context says; nil: they do not
 	tries   atomic.Int32        // how many did
 	got     map[string][]string // by socket: each call once, in the order in which it came first
@@ -160,6 +162,9 @@ func (s *place) Write(_ context.Context, calls []*messages.Call) error {
 		name := strings.Trim(string(c.Result), `"`)
 		if name == s.refuses {
 			return &Refusal{i, errors.New("not that one")}
+		}
+		if c.Socket == s.denies || i > 0 && i == s.most {
+			return &PartialWrite{i, errors.New("denied")}
 		}
 		if !slices.Contains(s.got[c.Socket], name) {
 			s.got[c.Socket] = append(s.got[c.Socket], name)
@@ -202,6 +207,7 @@ func TestEachCallArrivesInOrderWhateverFails(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPartition(t, seed)
 			s := newPlace(p)
+			s.most = int(seed % 4 * 20)
 			want := map[string][]string{}
 			stop := p.lead(s)
 			for i := range 300 {
@@ -297,4 +303,51 @@ func TestASinkThatHangsHoldsNothingElseUp(t *testing.T) {
 			t.Errorf("when it answers again: %v", all)
 		}
 	})
+}
+
+func TestAFailingSocketDoesNotBlockTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPartition(t, 4)
+		s := newPlace(p)
+		s.denies = "A"
+		p.end(t, "A", "one")
+		p.end(t, "B", "two")
+		defer p.lead(s)()
+		time.Sleep(10 * time.Minute)
+		if all := p.progress(t); all[0].Behind != 1 || all[0].Error != "denied" || all[1].Arrived != 1 || all[1].Error != "" {
+			t.Errorf("while A fails: %v", all)
+		}
+		s.set(func() { s.denies = "" })
+		time.Sleep(time.Minute)
+		if all := p.progress(t); all[0].Arrived != 1 || all[0].Missed != 0 || all[0].Failing != 0 {
+			t.Errorf("after A has recovered: %v", all)
+		}
+	})
+}
+
+// A shipment has gaps where retention dropped calls. They count as missed exactly once.
+func TestSplitCountsGapsAsMissed(t *testing.T) {
+	all := []sinks.Shipment{
+		{Socket: "A", From: 10, To: 16, Missed: 3, Calls: numbered(3), Numbers: []uint64{11, 13, 14}},
+		{Socket: "B", From: 0, To: 1, Calls: numbered(1), Numbers: []uint64{0}},
+	}
+	for n, want := range []string{
+		"rest A 10 [11 13 14] -3 rest B 0 [0] -0",
+		"A 10-12 -1 rest A 12 [13 14] -2 rest B 0 [0] -0",
+		"A 10-14 -2 rest A 14 [14] -1 rest B 0 [0] -0",
+		"A 10-16 -3 rest B 0 [0] -0",
+		"A 10-16 -3 B 0-1 -0",
+	} {
+		moves, rest := split(all, n)
+		var got []string
+		for _, m := range moves {
+			got = append(got, fmt.Sprintf("%s %d-%d -%d", m.Socket, m.From, m.To, m.Missed))
+		}
+		for _, s := range rest {
+			got = append(got, fmt.Sprintf("rest %s %d %v -%d", s.Socket, s.From, s.Numbers, s.Missed))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("after %d calls: got %q, want %q", n, got, want)
+		}
+	}
 }

@@ -23,7 +23,7 @@ import (
 // a call. Several nodes may write to the same directory.
 type directory struct{ path string }
 
-func openDirectory(_ context.Context, a sinkurl.Address, _ string) (Target, error) {
+func openDirectory(_ context.Context, a sinkurl.Address, _ *string) (Target, error) {
 	if err := os.MkdirAll(a.Dir(), 0o750); err != nil {
 		return nil, err
 	}
@@ -32,22 +32,19 @@ func openDirectory(_ context.Context, a sinkurl.Address, _ string) (Target, erro
 
 func (directory) Close() error { return nil }
 
+// Write appends each run of calls that share a file. It reports the runs that it stored before a
+// failure, because every retry would otherwise append them again.
 func (d directory) Write(ctx context.Context, calls []*messages.Call) error {
-	var order []string
-	lines := map[string]*bytes.Buffer{} // by file
-	for _, c := range calls {
-		name := d.file(c)
-		if lines[name] == nil {
-			lines[name] = new(bytes.Buffer)
-			order = append(order, name)
+	for stored := 0; stored < len(calls); {
+		name, end := d.file(calls[stored]), stored
+		var lines []byte
+		for ; end < len(calls) && d.file(calls[end]) == name; end++ {
+			lines = append(append(lines, line(calls[end])...), '\n')
 		}
-		lines[name].Write(line(c))
-		lines[name].WriteByte('\n')
-	}
-	for _, name := range order {
-		if err := appendTo(ctx, name, lines[name].Bytes()); err != nil {
-			return err
+		if err := appendTo(ctx, name, lines); err != nil {
+			return &PartialWrite{stored, err}
 		}
+		stored = end
 	}
 	return nil
 }

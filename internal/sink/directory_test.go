@@ -94,3 +94,14 @@ func TestALockedFileIsNotWaitedForForEver(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnUnwritableFileKeepsTheLinesBeforeIt(t *testing.T) {
+	dir, day := t.TempDir(), time.Date(2026, 2, 28, 0, 0, 0, 0, time.UTC)
+	if err := os.WriteFile(filepath.Join(dir, "b"), nil, 0o600); err != nil { // It is in the way of b's directory.
+		t.Fatal(err)
+	}
+	err := open(t, dir).Write(t.Context(), []*messages.Call{ended("a", "1", day), ended("a", "2", day), ended("b", "3", day), ended("a", "4", day)})
+	if lines := read(t, dir, "a/2026-02-28.jsonl"); outcome(err) != "retry from 2" || strings.Count(lines, "\n") != 2 {
+		t.Errorf("%s (%v) after writing %s", outcome(err), err, lines)
+	}
+}

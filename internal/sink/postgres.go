@@ -9,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/elasticcode/flow/messages"
@@ -19,28 +21,22 @@ import (
 )
 
 // postgres is a table with a row for each call. Its id is the key, so that a call that comes again changes nothing.
+//
+// It keeps no state in the session, such as prepared statements, so it works through PgBouncer.
 type postgres struct {
-	connection *pgx.Conn
+	connection *pgconn.PgConn
 	insert     string
 }
 
 // types are those of the table's columns. A json column keeps the digits of a number, and jsonb would not.
 var types = map[kind]string{asText: "text", asTime: "timestamptz", asInteger: "bigint", asJSON: "json"}
 
-func openPostgres(ctx context.Context, a sinkurl.Address, password string) (Target, error) {
-	u := *a.URL
-	query := u.Query()
-	table := pgx.Identifier(strings.Split(cmp.Or(query.Get("table"), "call"), ".")).Sanitize()
-	query.Del("table")
-	u.RawQuery = query.Encode()
-	config, err := pgx.ParseConfig(u.String())
+func openPostgres(ctx context.Context, a sinkurl.Address, secret *string) (Target, error) {
+	config, table, err := postgresConfig(a, secret)
 	if err != nil {
 		return nil, err
 	}
-	if password != "" {
-		config.Password = password
-	}
-	connection, err := pgx.ConnectConfig(ctx, config)
+	connection, err := pgconn.ConnectConfig(ctx, config)
 	// pgx tries with TLS and without, and tells of both: one cause is enough.
 	if refused := (*pgconn.PgError)(nil); errors.As(err, &refused) {
 		return nil, refused
@@ -53,7 +49,7 @@ func openPostgres(ctx context.Context, a sinkurl.Address, password string) (Targ
 	}
 	var defined, names, places []string
 	for i, c := range columns {
-		name := pgx.Identifier{c.name}.Sanitize()
+		name := identifier(c.name)
 		names, places = append(names, name), append(places, fmt.Sprintf("$%d", i+1))
 		defined = append(defined, name+" "+types[c.kind])
 	}
@@ -65,13 +61,72 @@ func openPostgres(ctx context.Context, a sinkurl.Address, password string) (Targ
 	return p, nil
 }
 
+// ignoredParameters tune libpq or pgx's statement cache. pgconn would send them to the server,
+// which rejects them.
+var ignoredParameters = []string{
+	"keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "sslcompression",
+	"default_query_exec_mode", "statement_cache_capacity", "description_cache_capacity", "fallback_application_name",
+}
+
+// postgresConfig returns the connection settings and the quoted table name for an address.
+func postgresConfig(a sinkurl.Address, secret *string) (config *pgconn.Config, table string, err error) {
+	parameters, err := a.PostgresParameters()
+	if err != nil {
+		return nil, "", err
+	}
+	table, hostaddr := identifier(cmp.Or(parameters["table"], "call")), parameters["hostaddr"]
+	for _, key := range append([]string{"table", "hostaddr"}, ignoredParameters...) {
+		delete(parameters, key)
+	}
+	if parameters["gssencmode"] != "require" { // pgconn has no GSS encryption.
+		delete(parameters, "gssencmode")
+	}
+	if hostaddr != "" && parameters["host"] == "" {
+		parameters["host"], hostaddr = hostaddr, ""
+	}
+	parameters["client_encoding"] = "UTF8" // The server converts it to the database's encoding.
+	if !a.UsesNodeIdentity(secret != nil) {
+		parameters["sslcertmode"] = "disable" // The node's client certificate must not sign this sink in.
+	}
+
+	var text strings.Builder
+	for key, value := range parameters {
+		fmt.Fprintf(&text, "%s='%s' ", key, strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value))
+	}
+	config, err = pgconn.ParseConfig(text.String())
+	if invalid, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
+		invalid.ConnString = a.String()
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	if secret != nil {
+		config.Password = *secret // Even an empty secret replaces PGPASSWORD and .pgpass.
+	}
+	if hostaddr != "" {
+		hosts, addresses := strings.Split(parameters["host"], ","), strings.Split(hostaddr, ",")
+		if len(hosts) != len(addresses) {
+			return nil, "", fmt.Errorf("the address has %d hosts but %d values of hostaddr", len(hosts), len(addresses))
+		}
+		config.LookupFunc = func(_ context.Context, host string) ([]string, error) {
+			return []string{addresses[max(0, slices.Index(hosts, host))]}, nil
+		}
+	}
+	return config, table, nil
+}
+
+// identifier quotes a name. A dot separates the schema from the table.
+func identifier(name string) string {
+	return `"` + strings.NewReplacer(`"`, `""`, ".", `"."`, "\x00", "").Replace(name) + `"`
+}
+
 // make makes the table when it is missing. Whoever may only write to one that is there needs no right to make any.
 func (p *postgres) make(ctx context.Context, table string, columns []string) error {
-	var there bool
-	if err := p.connection.QueryRow(ctx, "select to_regclass($1) is not null", table).Scan(&there); err != nil || there {
-		return err
+	found := p.connection.ExecParams(ctx, "select 1 where to_regclass($1) is not null", [][]byte{[]byte(table)}, nil, nil, nil).Read()
+	if found.Err != nil || len(found.Rows) > 0 {
+		return found.Err
 	}
-	_, err := p.connection.Exec(ctx, fmt.Sprintf("create table if not exists %s (%s)", table, strings.Join(columns, ", ")))
+	err := p.connection.Exec(ctx, fmt.Sprintf("create table if not exists %s (%s)", table, strings.Join(columns, ", "))).Close()
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) && refused.Code == "23505" { // another node made it at the same time
 		return nil
@@ -88,43 +143,62 @@ func (p *postgres) Close() error {
 // Write writes all calls in one transaction or, when the server refuses one of them, those before it.
 func (p *postgres) Write(ctx context.Context, calls []*messages.Call) error {
 	err := p.send(ctx, calls)
-	if !refusesData(err) {
+	if !rejectsRow(err) {
 		return err
 	}
 	for i := range calls {
-		if err := p.send(ctx, calls[i:i+1]); refusesData(err) {
+		if err := p.send(ctx, calls[i:i+1]); rejectsRow(err) {
 			return &Refusal{i, err}
 		} else if err != nil {
-			return err
+			return &PartialWrite{i, err}
 		}
 	}
 	return nil
 }
 
 func (p *postgres) send(ctx context.Context, calls []*messages.Call) error {
-	batch := &pgx.Batch{} // without a transaction of its own, what is sent together is one
+	batch := &pgconn.Batch{} // A batch is one implicit transaction.
 	for _, c := range calls {
-		batch.Queue(p.insert, row(c)...)
+		batch.ExecParams(p.insert, row(c), nil, nil, nil)
 	}
-	return p.connection.SendBatch(ctx, batch).Close()
+	return p.connection.ExecBatch(ctx, batch).Close()
 }
 
-// refusesData says that a value is none that the table can hold: class 22 of PostgreSQL's error codes.
-func refusesData(err error) bool {
-	var refused *pgconn.PgError
-	return errors.As(err, &refused) && strings.HasPrefix(refused.Code, "22")
+// rejectsRow reports whether the server will never accept a row because of its content: an invalid
+// value (class 22), a violated constraint (23) or an exceeded limit (54).
+//
+// Some errors of these classes hit every row until an administrator repairs the database. They are
+// retried, because skipping would discard the whole backlog.
+func rejectsRow(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	switch {
+	case !ok:
+		return false
+	case e.Code == "23502" && e.ColumnName != "": // NOT NULL. The sink never fills a column that a user added.
+		return slices.ContainsFunc(columns, func(c column) bool { return c.name == e.ColumnName })
+	case e.Code == "2200H": // A sequence is exhausted.
+		return false
+	case e.Routine == "ExecFindPartition": // The row's partition has not been created yet.
+		return false
+	case e.Routine == "GetNewTransactionId" || e.Routine == "GetNewMultiXactId": // The database needs a vacuum.
+		return false
+	}
+	return strings.HasPrefix(e.Code, "22") || strings.HasPrefix(e.Code, "23") || strings.HasPrefix(e.Code, "54")
 }
 
-func row(c *messages.Call) []any {
-	values := make([]any, len(columns))
+// row returns a call's columns in PostgreSQL's text format. A nil value is NULL.
+func row(c *messages.Call) [][]byte {
+	values := make([][]byte, len(columns))
 	for i, column := range columns {
 		switch v := column.get(c).(type) {
 		case string:
-			values[i] = strings.ReplaceAll(v, "\x00", "\uFFFD") // no text of PostgreSQL holds it
+			values[i] = []byte(strings.ReplaceAll(v, "\x00", "\uFFFD")) // no text of PostgreSQL holds it
 		case json.RawMessage:
-			values[i] = string(v)
-		default:
 			values[i] = v
+		case int64:
+			values[i] = strconv.AppendInt(nil, v, 10)
+		case time.Time:
+			values[i] = v.AppendFormat(nil, time.RFC3339Nano)
 		}
 	}
 	return values

@@ -6,17 +6,30 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/xml"
+	"crypto/md5"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"github.com/rhnvrm/simples3"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/logging"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/elasticcode/flow/messages"
@@ -24,65 +37,170 @@ import (
 )
 
 const (
-	putsAtOnce  = 16
-	putLifetime = 300     // seconds that the signature of a request is good for
-	maxS3Answer = 4 << 10 // bytes of an error that are read
+	concurrentPuts = 16
+	maxPutAttempts = 5
+	defaultRegion  = "us-east-1"
 )
 
-// bucket has an object for each call: PREFIX/SOCKET/ID.json. One that comes again is written over with the same.
+// bucket stores each call as the object PREFIX/SOCKET/ID.json. A repeated call overwrites its
+// object with the same content.
 type bucket struct {
-	signer *simples3.S3
-	http   *http.Client
-	name   string
-	prefix string
+	sinkurl.Bucket
+	client    *s3.Client
+	transport *http.Transport
+	secrets   []string // the credentials, which errors must not contain
 }
 
-func openS3(_ context.Context, a sinkurl.Address, password string) (Target, error) {
-	u := a.URL
-	scheme := "https"
-	if u.Query().Get("tls") == "false" {
-		scheme = "http"
+func openS3(ctx context.Context, a sinkurl.Address, secret *string) (Target, error) {
+	b := &bucket{Bucket: a.Bucket()}
+	settings := aws.Config{Region: cmp.Or(b.Region, defaultRegion)} // Without credentials, requests are unsigned.
+	switch {
+	case a.UsesNodeIdentity(secret != nil):
+		var err error
+		settings, err = config.LoadDefaultConfig(ctx, config.WithRegion(b.Region), config.WithDefaultRegion(defaultRegion), config.WithLogger(logging.Nop{}))
+		if err != nil {
+			return nil, fmt.Errorf("load the node's AWS configuration: %w", err)
+		}
+	case secret != nil:
+		keys, err := staticCredentials(b.AccessKey, *secret)
+		if err != nil {
+			return nil, err
+		}
+		settings.Credentials = credentials.StaticCredentialsProvider{Value: keys}
 	}
-	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
-	signer := simples3.New(cmp.Or(u.Query().Get("region"), "us-east-1"), u.User.Username(), password)
-	signer.SetEndpoint(scheme + "://" + u.Host)
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.MaxIdleConnsPerHost = putsAtOnce
-	return &bucket{signer, &http.Client{Transport: transport}, name, prefix}, nil
+	if settings.Credentials != nil {
+		keys, err := settings.Credentials.Retrieve(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("get AWS credentials: %w", err)
+		}
+		b.secrets = []string{keys.SecretAccessKey, keys.SessionToken}
+	}
+	b.client = s3.NewFromConfig(settings, b.configure)
+	return b, nil
 }
 
-func (b *bucket) Close() error { b.http.CloseIdleConnections(); return nil }
+// staticCredentials reads a sink's secret. It is either the JSON that `aws configure
+// export-credentials` prints, or the secret access key for the access key in the address.
+func staticCredentials(accessKey, secret string) (aws.Credentials, error) {
+	var keys aws.Credentials // Its field names are those of the JSON.
+	if json.Unmarshal([]byte(secret), &keys) != nil || keys.SecretAccessKey == "" {
+		keys = aws.Credentials{SecretAccessKey: secret}
+	}
+	if keys.AccessKeyID = cmp.Or(keys.AccessKeyID, accessKey); keys.AccessKeyID == "" {
+		return keys, errors.New(`no access key: the secret must be JSON with "AccessKeyId" and "SecretAccessKey", or the address must be s3://KEY@HOST/BUCKET`)
+	}
+	return keys, nil
+}
 
-// Write writes several objects at a time: a bucket keeps no order.
-func (b *bucket) Write(ctx context.Context, calls []*messages.Call) error {
-	putting, ctx := errgroup.WithContext(ctx)
-	putting.SetLimit(putsAtOnce)
-	for _, c := range calls {
-		putting.Go(func() error {
-			return b.put(ctx, path.Join(b.prefix, folder(c), messages.CallIDFrom(c.Id).String()+".json"), line(c))
+func (b *bucket) configure(o *s3.Options) {
+	if b.Endpoint != "" {
+		o.BaseEndpoint = &b.Endpoint
+	}
+	// Other stores than AWS often support neither bucket subdomains nor checksum trailers.
+	o.UsePathStyle = o.BaseEndpoint != nil
+	o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+
+	client, ok := o.HTTPClient.(*awshttp.BuildableClient) // It has the node's AWS_CA_BUNDLE.
+	if !ok {
+		client = awshttp.NewBuildableClient()
+	}
+	b.transport = client.GetTransport()
+	b.transport.MaxIdleConnsPerHost = concurrentPuts
+	o.HTTPClient = putClient{b.transport}
+
+	o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
+		o.MaxAttempts = maxPutAttempts
+		o.RateLimiter = ratelimit.None // The stream backs off when a write fails.
+		o.Retryables = append(o.Retryables, retry.RetryableHTTPStatusCode{Codes: map[int]struct{}{http.StatusTooManyRequests: {}}})
+		o.Backoff = retry.BackoffDelayerFunc(func(attempt int, _ error) (time.Duration, error) {
+			return rand.N(firstRetry / 2 << attempt), nil
 		})
-	}
-	return putting.Wait()
+	})
 }
 
-func (b *bucket) put(ctx context.Context, key string, text []byte) error {
-	signed := b.signer.GeneratePresignedURL(simples3.PresignedInput{Bucket: b.name, ObjectKey: key, Method: http.MethodPut, Timestamp: time.Now(), ExpirySeconds: putLifetime})
-	request, err := http.NewRequestWithContext(ctx, http.MethodPut, signed, bytes.NewReader(text))
+// putClient sends the SDK's requests. It follows no redirect, and it rejects a success that does
+// not come from a store, such as a proxy's sign-in page.
+type putClient struct{ transport http.RoundTripper }
+
+func (c putClient) Do(request *http.Request) (*http.Response, error) {
+	response, err := c.transport.RoundTrip(request)
 	if err != nil {
-		return errors.New("the address of an object is not understood") // the error has the signature
+		return nil, &url.Error{Op: request.Method, URL: request.URL.Host, Err: err}
 	}
-	response, err := b.http.Do(request)
-	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {
-		return wrapped.Err // likewise
-	} else if err != nil {
-		return err
+	if response.StatusCode/100 != 2 {
+		return response, nil
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, maxS3Answer))
-	if err != nil || response.StatusCode/100 == 2 {
-		return err
+	if body, err := io.ReadAll(io.LimitReader(response.Body, 1)); err != nil || len(body) > 0 {
+		return nil, &url.Error{Op: request.Method, URL: request.URL.Host, Err: cmp.Or(err, errNotStored)}
 	}
-	var told struct{ Code, Message string }
-	_ = xml.Unmarshal(answer, &told) // a proxy may say something else: the status is enough then
-	return fmt.Errorf("put an object into bucket %s: %s", b.name, strings.Join(strings.Fields(response.Status+" "+told.Code+" "+told.Message), " "))
+	empty := *response
+	empty.Body = http.NoBody
+	return &empty, nil
+}
+
+var errNotStored = errors.New("the response has a body, which S3 does not send for a stored object; check the address and any proxy")
+
+func (b *bucket) Close() error { b.transport.CloseIdleConnections(); return nil }
+
+// Write stores several objects concurrently and retries each one on its own. After a failure it
+// starts no more objects but finishes those in flight, so that all calls before the failure count.
+func (b *bucket) Write(ctx context.Context, calls []*messages.Call) error {
+	errs := make([]error, len(calls))
+	var failed atomic.Bool
+	var puts errgroup.Group
+	puts.SetLimit(concurrentPuts)
+	for i := 0; i < len(calls) && !failed.Load(); i++ {
+		puts.Go(func() error {
+			if errs[i] = b.put(ctx, calls[i]); errs[i] != nil {
+				failed.Store(true)
+			}
+			return errs[i]
+		})
+	}
+	if puts.Wait() == nil {
+		return nil
+	}
+	first := slices.IndexFunc(errs, func(err error) bool { return err != nil })
+	reason, tooLarge := describePut(errs[first])
+	err := discreet(fmt.Errorf("put an object into bucket %s: %s", b.Name, reason), b.secrets...)
+	if tooLarge {
+		return &Refusal{first, err}
+	}
+	return &PartialWrite{first, err}
+}
+
+func (b *bucket) put(ctx context.Context, c *messages.Call) error {
+	body := line(c)
+	sum := md5.Sum(body) // Every store checks Content-MD5, and buckets with Object Lock require a checksum.
+	_, err := b.client.PutObject(ctx, &s3.PutObjectInput{
+		Bucket:      &b.Name,
+		Key:         aws.String(path.Join(b.Prefix, folder(c), messages.CallIDFrom(c.Id).String()+".json")),
+		Body:        bytes.NewReader(body),
+		ContentType: aws.String("application/json"),
+		ContentMD5:  aws.String(base64.StdEncoding.EncodeToString(sum[:])),
+	})
+	return err
+}
+
+// describePut returns the cause of a failed put, and reports whether the object is too large. The
+// text omits request IDs, because each new text is written to the partition's log.
+func describePut(err error) (reason string, tooLarge bool) {
+	if sending, ok := errors.AsType[*url.Error](err); ok {
+		return sending.Err.Error(), false
+	}
+	failed, ok := errors.AsType[*awshttp.ResponseError](err)
+	if !ok || failed.HTTPStatusCode() == 0 {
+		return err.Error(), false
+	}
+	status := failed.HTTPStatusCode()
+	reason, tooLarge = fmt.Sprint(status, " ", http.StatusText(status)), status == http.StatusRequestEntityTooLarge
+	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorMessage() != http.StatusText(status) {
+		reason = strings.TrimSpace(reason + " " + api.ErrorCode() + " " + api.ErrorMessage())
+		tooLarge = tooLarge || api.ErrorCode() == "EntityTooLarge"
+	}
+	if region := failed.Response.Header.Get("X-Amz-Bucket-Region"); region != "" && status == http.StatusMovedPermanently {
+		reason += " (add region=" + region + " to the address)"
+	}
+	return reason, tooLarge
 }

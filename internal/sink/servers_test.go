@@ -4,13 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
-	"github.com/jackc/pgx/v5"
 
 	"github.com/elasticcode/flow/internal/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
@@ -43,47 +42,55 @@ func writeTwice(t *testing.T, target Target) {
 	}
 }
 
-func TestPostgresHasEachCallOnce(t *testing.T) {
-	server, missing := sinktest.Postgres(t)
-	if server == nil {
-		sinktest.Skipped(t, missing)
+// numbered returns n calls whose results are "call 0", "call 1" and so on.
+func numbered(n int) (calls []*messages.Call) {
+	for i := range n {
+		calls = append(calls, ended("a", fmt.Sprintf(`"call %d"`, i), time.Unix(1, 0)))
 	}
-	to := fmt.Sprintf("postgres://flow@%s/postgres?table=public.Ended", server.Address())
-	writeTwice(t, open(t, to))
-	writeTwice(t, open(t, to)) // the table is there
+	return calls
+}
 
-	c, err := pgx.ParseConfig(to[:strings.Index(to, "?")])
+// outcome summarizes the error of a write as the stream understands it.
+func outcome(err error) string {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return fmt.Sprint("skip ", refusal.Call)
+	}
+	if partial, ok := errors.AsType[*PartialWrite](err); ok {
+		return fmt.Sprint("retry from ", partial.Stored)
+	}
+	if err != nil {
+		return "retry from 0"
+	}
+	return "stored"
+}
+
+// clearenv hides the developer's variables with a prefix, and the files in their home directory.
+func clearenv(t *testing.T, prefix string) {
+	t.Setenv("HOME", t.TempDir())
+	for _, pair := range os.Environ() {
+		if name, _, _ := strings.Cut(pair, "="); strings.HasPrefix(name, prefix) {
+			t.Setenv(name, "") // This restores it after the test.
+			_ = os.Unsetenv(name)
+		}
+	}
+}
+
+// listen serves each connection to a new loopback port, and returns the address.
+func listen(t *testing.T, serve func(net.Conn)) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Password = sinktest.Password
-	db, err := pgx.ConnectConfig(t.Context(), c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close(t.Context())
-	var n int
-	var results, told string
-	if err := db.QueryRow(t.Context(), `select count(*), string_agg(result::text, ' '), string_agg(message, ' ') from "Ended" where finished = '2026-02-28 23:59:00.000001Z'`).Scan(&n, &results, &told); err != nil {
-		t.Fatal(err)
-	}
-	if n != 3 || results != `9223372036854775809 "\u0000 <&>"` || told != "a\uFFFDb" {
-		t.Errorf("there are %d rows, with results %s and messages %q", n, results, told)
-	}
-
-	if _, err := db.Exec(t.Context(), `alter table "Ended" alter name type varchar(1) using left(name, 1)`); err != nil {
-		t.Fatal(err)
-	}
-	at := time.Now()
-	err = open(t, to).Write(t.Context(), []*messages.Call{ended("x", "1", at), ended("too long", "2", at), ended("y", "3", at)})
-	var refusal *Refusal
-	if !errors.As(err, &refusal) || refusal.Call != 1 {
-		t.Errorf("a call that the table cannot hold: %v", err)
-	}
-	_, err = Open(t.Context(), &messages.Sink{To: to, Secret: "s"}, func(string) (string, error) { return "wrong-password", nil })
-	if err == nil || strings.Contains(err.Error(), "wrong-password") || !strings.Contains(err.Error(), "password authentication failed") {
-		t.Errorf("with a wrong password: %v", err)
-	}
+	t.Cleanup(func() { _ = l.Close() })
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			go func() {
+				defer c.Close()
+				serve(c)
+			}()
+		}
+	}()
+	return l.Addr().String()
 }
 
 func TestRedisHasEachCallOnce(t *testing.T) {
@@ -108,6 +115,21 @@ func TestRedisHasEachCallOnce(t *testing.T) {
 	if life, err := redis.Int(client.Do("TTL", key)); err != nil || life < 23*3600 || life > 24*3600 {
 		t.Errorf("it lives for %d s, %v", life, err)
 	}
+
+	if _, err := client.Do("CONFIG", "SET", "proto-max-bulk-len", 2<<20); err != nil {
+		t.Fatal(err)
+	}
+	calls, target := numbered(4), open(t, "redis://"+server.Address()+"/3?prefix=large:")
+	calls[1].Result, calls[2].Result = quoted(strings.Repeat("x", 3<<19)), quoted(strings.Repeat("x", 3<<20))
+	if err := target.Write(t.Context(), calls); outcome(err) != "skip 2" {
+		t.Errorf("a value above the server's limit: %s, %v", outcome(err), err)
+	}
+	if err := target.Write(t.Context(), calls[3:]); err != nil {
+		t.Error(err)
+	}
+	if keys, err := redis.Strings(client.Do("KEYS", "large:*")); err != nil || len(keys) != 3 {
+		t.Errorf("got keys %v, want 3: %v", keys, err)
+	}
 }
 
 // A server may be named by an IPv6 address.
@@ -131,27 +153,5 @@ func TestRedisIsFoundByItsIPv6Address(t *testing.T) {
 	case <-came:
 	default:
 		t.Errorf("nobody came to %s", l.Addr())
-	}
-}
-
-func TestABucketHasEachCallOnce(t *testing.T) {
-	s3 := &sinktest.S3{Bucket: "results", Key: "KEY", Secret: sinktest.Password, Region: "eu-central-1"}
-	server := httptest.NewServer(s3)
-	defer server.Close()
-	to := strings.Replace(server.URL, "http://", "s3://KEY@", 1) + "/results/of flow?tls=false&region=eu-central-1"
-	target := open(t, to)
-	writeTwice(t, target)
-	objects := s3.Objects()
-	key := "of flow/a b_*é/" + messages.CallIDFrom(some()[0].Id).String() + ".json"
-	if len(objects) != 3 || !strings.Contains(string(objects[key]), `"result":9223372036854775809,`) {
-		t.Errorf("there are %d objects, and %s is %q", len(objects), key, objects[key])
-	}
-	s3.Down(true)
-	if err := target.Write(t.Context(), some()); err == nil || !strings.Contains(err.Error(), "503 Service Unavailable SlowDown") {
-		t.Errorf("when it is down: %v", err)
-	}
-	server.Close()
-	if err := target.Write(t.Context(), some()); err == nil || strings.Contains(err.Error(), "Signature") {
-		t.Errorf("when it is gone: %v", err)
 	}
 }

@@ -18,7 +18,8 @@ import (
 // Target is an open connection to a sink. One goroutine uses it.
 type Target interface {
 	// Write returns when the calls are safe there. They are in the order in which they ended, by
-	// socket. Some of them may be there already.
+	// socket. Some of them may be there already. If Write stores only the first calls, it returns a
+	// *Refusal or a *PartialWrite. After any other error, no call counts as stored.
 	Write(ctx context.Context, calls []*messages.Call) error
 	Close() error
 }
@@ -33,15 +34,24 @@ type Refusal struct {
 func (r *Refusal) Error() string { return r.Err.Error() }
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// opener connects to a kind of sink.
-type opener func(ctx context.Context, a sinkurl.Address, password string) (Target, error)
+// PartialWrite is the error of a write that stored its first calls. The others are retried.
+type PartialWrite struct {
+	Stored int // the number of calls before the first that failed
+	Err    error
+}
+
+func (p *PartialWrite) Error() string { return p.Err.Error() }
+func (p *PartialWrite) Unwrap() error { return p.Err }
+
+// opener connects to a kind of sink. The secret is nil if the sink has none.
+type opener func(ctx context.Context, a sinkurl.Address, secret *string) (Target, error)
 
 // Passwords gives the value that a name stands for.
 type Passwords func(name string) (string, error)
 
 // Open connects to a sink.
 func Open(ctx context.Context, s *messages.Sink, passwords Passwords) (Target, error) {
-	a, err := sinkurl.Parse(s.GetTo())
+	a, err := sinkurl.ParseStored(s.GetTo())
 	if err != nil {
 		return nil, err
 	}
@@ -49,13 +59,15 @@ func Open(ctx context.Context, s *messages.Sink, passwords Passwords) (Target, e
 	if !ok {
 		return nil, fmt.Errorf("this node cannot write to %s", a.Kind)
 	}
-	password := ""
+	var password string
+	var secret *string
 	if s.Secret != "" {
 		if password, err = passwords(s.Secret); err != nil {
 			return nil, err
 		}
+		secret = &password
 	}
-	t, err := open(ctx, a, password)
+	t, err := open(ctx, a, secret)
 	if err != nil {
 		return nil, discreet(err, password)
 	}
@@ -72,14 +84,18 @@ func (t *discreetTarget) Write(ctx context.Context, calls []*messages.Call) erro
 	return discreet(t.Target.Write(ctx, calls), t.password)
 }
 
-func discreet(err error, password string) error {
-	if err == nil || password == "" || !strings.Contains(err.Error(), password) {
-		return err
+// discreet masks secrets in an error's text. The result still reports how many calls were stored.
+func discreet(err error, secrets ...string) error {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return &Refusal{refusal.Call, discreet(refusal.Err, secrets...)}
 	}
-	told := errors.New(strings.ReplaceAll(err.Error(), password, "***"))
-	var refusal *Refusal
-	if errors.As(err, &refusal) {
-		return &Refusal{refusal.Call, told}
+	if partial, ok := errors.AsType[*PartialWrite](err); ok {
+		return &PartialWrite{partial.Stored, discreet(partial.Err, secrets...)}
 	}
-	return told
+	for _, secret := range secrets {
+		if err != nil && secret != "" && strings.Contains(err.Error(), secret) {
+			err = errors.New(strings.ReplaceAll(err.Error(), secret, "***"))
+		}
+	}
+	return err
 }

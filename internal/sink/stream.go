@@ -60,14 +60,14 @@ func (s *stream) run(ctx context.Context) {
 			}
 			continue
 		}
-		err := s.ship(ctx, shipments)
+		advanced, err := s.ship(ctx, shipments)
+		if advanced {
+			pause = firstRetry
+		}
 		switch {
 		case err == nil && !full:
 			wake.After(ctx, gatherFor)
-			fallthrough
-		case err == nil:
-			pause = firstRetry
-		case ctx.Err() == nil:
+		case err != nil && ctx.Err() == nil:
 			s.logger.Warn("write ended calls to a sink", "error", err, "again in", pause)
 			wake.After(ctx, pause)
 			pause = min(2*pause, lastRetry)
@@ -128,43 +128,64 @@ func (s *stream) next() (all []sinks.Shipment, full bool) {
 		}
 	}
 	for _, shipment := range all {
-		s.order = append(slices.DeleteFunc(s.order, func(id string) bool { return id == shipment.Socket }), shipment.Socket)
+		s.moveToBack(shipment.Socket)
 	}
 	return all, full
 }
 
-// ship writes calls, and notes that.
-func (s *stream) ship(ctx context.Context, all []sinks.Shipment) error {
+// moveToBack gives a socket the last turn. The caller holds s.mu.
+func (s *stream) moveToBack(socket string) {
+	s.order = append(slices.DeleteFunc(s.order, func(id string) bool { return id == socket }), socket)
+}
+
+// ship writes calls and records the result in the partition. It reports whether the sink advanced,
+// which it can do despite an error.
+func (s *stream) ship(ctx context.Context, all []sinks.Shipment) (advanced bool, err error) {
 	var calls []*messages.Call
 	for _, shipment := range all {
 		calls = append(calls, shipment.Calls...)
 	}
-	err := s.write(ctx, calls)
-	var refusal *Refusal
-	if errors.As(err, &refusal) {
-		s.logger.Warn("a sink refuses a call", "call", messages.CallIDFrom(calls[refusal.Call].Id), "error", err)
-		return s.note(ctx, upTo(all, refusal))
-	}
-	if err != nil {
-		s.disconnect()
-		text := strings.Join(strings.Fields(err.Error()), " ") // PostgreSQL's client says it in several lines
-		if ctx.Err() == nil && text != s.told {
-			var moves []*messages.SinkMove
-			for _, shipment := range all {
-				moves = append(moves, &messages.SinkMove{Socket: shipment.Socket, From: shipment.From, To: shipment.From, Error: text})
-			}
-			if s.note(ctx, moves) == nil {
-				s.told = text
-			}
-		}
-		return err
-	}
 	var moves []*messages.SinkMove
-	for _, shipment := range all {
-		moves = append(moves, moved(shipment))
+	err = s.write(ctx, calls)
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		s.logger.Warn("a sink refuses a call", "call", messages.CallIDFrom(calls[refusal.Call].Id), "error", err)
+		stored, rest := split(all, refusal.Call)
+		from, to := rest[0].From, rest[0].Numbers[0]+1
+		moves = append(stored, &messages.SinkMove{Socket: rest[0].Socket, From: from, To: to, Missed: to - from, Reason: refusal.Error()})
+	} else if err != nil {
+		return s.fail(ctx, all, err), err
+	} else {
+		moves, _ = split(all, len(calls))
 	}
 	s.told = ""
-	return s.note(ctx, moves)
+	err = s.note(ctx, moves)
+	return err == nil, err
+}
+
+// fail records a failed write, with the calls that were stored before the failure. It reports
+// whether the sink advanced.
+func (s *stream) fail(ctx context.Context, all []sinks.Shipment, err error) (advanced bool) {
+	s.disconnect()
+	stored := 0
+	if partial, ok := errors.AsType[*PartialWrite](err); ok {
+		stored = partial.Stored
+	}
+	moves, rest := split(all, stored)
+	s.mu.Lock()
+	s.moveToBack(rest[0].Socket) // A socket whose calls keep failing must not block the others.
+	s.mu.Unlock()
+	text := strings.Join(strings.Fields(err.Error()), " ") // PostgreSQL's client says it in several lines
+	if advanced = len(moves) > 0; ctx.Err() != nil || !advanced && text == s.told {
+		return false
+	}
+	for _, shipment := range rest {
+		moves = append(moves, &messages.SinkMove{Socket: shipment.Socket, From: shipment.From, To: shipment.From, Error: text})
+	}
+	if s.note(ctx, moves) != nil {
+		return false
+	}
+	s.told = text
+	return advanced
 }
 
 // dropped is why calls are missed that were not there any more.
@@ -178,19 +199,21 @@ func moved(s sinks.Shipment) *messages.SinkMove {
 	return m
 }
 
-// upTo gives the moves up to a call that a sink refuses, which is missed.
-func upTo(all []sinks.Shipment, r *Refusal) (moves []*messages.SinkMove) {
-	before := 0
-	for _, s := range all {
-		if r.Call < before+len(s.Calls) {
-			at := r.Call - before
-			to := s.Numbers[at] + 1
-			return append(moves, &messages.SinkMove{Socket: s.Socket, From: s.From, To: to, Missed: to - s.From - uint64(at), Reason: r.Error()})
-		}
-		before += len(s.Calls)
-		moves = append(moves, moved(s))
+// split returns the moves that record the first n calls as stored, and the shipments that remain.
+func split(all []sinks.Shipment, n int) (moves []*messages.SinkMove, rest []sinks.Shipment) {
+	for ; len(all) > 0 && n >= len(all[0].Calls); all = all[1:] {
+		moves = append(moves, moved(all[0]))
+		n -= len(all[0].Calls)
 	}
-	return moves
+	rest = slices.Clone(all)
+	if n > 0 {
+		first := &rest[0]
+		to := first.Numbers[n-1] + 1
+		done := sinks.Shipment{Socket: first.Socket, From: first.From, To: to, Missed: to - first.From - uint64(n)}
+		moves = append(moves, moved(done))
+		first.From, first.Missed, first.Calls, first.Numbers = to, first.Missed-done.Missed, first.Calls[n:], first.Numbers[n:]
+	}
+	return moves, rest
 }
 
 // write writes calls as they were, within its time.

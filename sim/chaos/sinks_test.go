@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gomodule/redigo/redis"
-	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/elasticcode/flow/internal/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
@@ -183,14 +183,14 @@ func readDirectory(t *testing.T, dir string) *sinkHas {
 	return a
 }
 
-func connectPostgres(t *testing.T, to string) *pgx.Conn {
+func connectPostgres(t *testing.T, to string) *pgconn.PgConn {
 	t.Helper()
-	config, err := pgx.ParseConfig(to)
+	config, err := pgconn.ParseConfig(to)
 	if err != nil {
 		t.Fatal(err)
 	}
 	config.Password = sinktest.Password
-	db, err := pgx.ConnectConfig(t.Context(), config)
+	db, err := pgconn.ConnectConfig(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func numberRows(t *testing.T, to string) {
 	t.Helper()
 	db := connectPostgres(t, to)
 	defer db.Close(t.Context())
-	if _, err := db.Exec(t.Context(), "alter table call add arrived bigserial"); err != nil {
+	if err := db.Exec(t.Context(), "alter table call add arrived bigserial").Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -211,15 +211,13 @@ func numberRows(t *testing.T, to string) {
 func readPostgres(t *testing.T, to string) *sinkHas {
 	db := connectPostgres(t, to)
 	defer db.Close(t.Context())
-	rows, err := db.Query(t.Context(), "select id, name, finished from call order by arrived")
+	results, err := db.Exec(t.Context(), "select json_build_object('id', id, 'name', name, 'finished', finished) from call order by arrived").ReadAll()
 	if err != nil {
 		t.Fatal(err)
 	}
 	a := &sinkHas{once: true, order: true}
-	var id string
-	var c inSink
-	if _, err := pgx.ForEachRow(rows, []any{&id, &c.Name, &c.Finished}, func() error { a.add(id, c); return nil }); err != nil {
-		t.Fatal(err)
+	for _, row := range results[0].Rows {
+		a.addJSON(t, row[0])
 	}
 	return a
 }

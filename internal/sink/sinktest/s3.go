@@ -3,22 +3,25 @@ package sinktest
 
 import (
 	"crypto/hmac"
+	"crypto/md5"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/url"
-	"slices"
+	"regexp"
 	"strings"
 	"sync"
 )
 
-// S3 keeps the objects of one bucket in memory. It takes signed requests to put objects, as
-// "Authenticating Requests: Using Query Parameters" of Amazon's S3 API reference describes them.
+// S3 keeps the objects of one bucket in memory. It accepts requests to put objects that have a valid
+// AWS Signature Version 4 in the Authorization header.
 type S3 struct {
 	Bucket, Key, Secret, Region string
+	Token                       string // the session token that requests must have, if any
 
 	mu      sync.Mutex
 	objects map[string][]byte
@@ -41,6 +44,7 @@ func (s *S3) Objects() map[string][]byte {
 
 func (s *S3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
+	sum := md5.Sum(body)
 	key, ok := strings.CutPrefix(r.URL.Path, "/"+s.Bucket+"/")
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,8 +61,12 @@ func (s *S3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusMethodNotAllowed, "MethodNotAllowed")
 	case !ok:
 		refuse(http.StatusNotFound, "NoSuchBucket")
-	case r.URL.Query().Get("X-Amz-Signature") != s.signature(r):
+	case !s.signed(r):
 		refuse(http.StatusForbidden, "SignatureDoesNotMatch")
+	case r.Header.Get("X-Amz-Security-Token") != s.Token:
+		refuse(http.StatusBadRequest, "InvalidToken")
+	case r.Header.Get("Content-MD5") != base64.StdEncoding.EncodeToString(sum[:]):
+		refuse(http.StatusBadRequest, "BadDigest")
 	default:
 		if s.objects == nil {
 			s.objects = map[string][]byte{}
@@ -67,30 +75,32 @@ func (s *S3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// signature is what a request's has to be.
-func (s *S3) signature(r *http.Request) string {
-	q := r.URL.Query()
-	q.Del("X-Amz-Signature")
-	var query []string
-	for _, name := range slices.Sorted(maps.Keys(q)) {
-		query = append(query, escape(name)+"="+escape(q.Get(name)))
+var authorization = regexp.MustCompile(`^AWS4-HMAC-SHA256 Credential=(.*), SignedHeaders=(.*), Signature=(.*)$`)
+
+// signed reports whether a request is signed with the bucket's key.
+func (s *S3) signed(r *http.Request) bool {
+	given := authorization.FindStringSubmatch(r.Header.Get("Authorization"))
+	date := r.Header.Get("X-Amz-Date")
+	scope := strings.Join([]string{date[:min(8, len(date))], s.Region, "s3", "aws4_request"}, "/")
+	if given == nil || given[1] != s.Key+"/"+scope {
+		return false
 	}
 	parts := strings.Split(r.URL.Path, "/")
 	for i := range parts {
 		parts[i] = escape(parts[i])
 	}
-	canonical := strings.Join([]string{r.Method, strings.Join(parts, "/"), strings.Join(query, "&"), "host:" + r.Host, "", "host", "UNSIGNED-PAYLOAD"}, "\n")
-	date := q.Get("X-Amz-Date")
-	scope := strings.Join([]string{date[:min(8, len(date))], s.Region, "s3", "aws4_request"}, "/")
-	if q.Get("X-Amz-Credential") != s.Key+"/"+scope {
-		return "of another"
+	header := r.Header.Clone()
+	header.Set("Host", r.Host)
+	lines := []string{r.Method, strings.Join(parts, "/"), r.URL.Query().Encode()}
+	for name := range strings.SplitSeq(given[2], ";") {
+		lines = append(lines, name+":"+header.Get(name))
 	}
-	sum := sha256.Sum256([]byte(canonical))
+	sum := sha256.Sum256([]byte(strings.Join(append(lines, "", given[2], header.Get("X-Amz-Content-Sha256")), "\n")))
 	key := []byte("AWS4" + s.Secret)
 	for part := range strings.SplitSeq(scope, "/") {
 		key = sign(key, part)
 	}
-	return hex.EncodeToString(sign(key, strings.Join([]string{"AWS4-HMAC-SHA256", date, scope, hex.EncodeToString(sum[:])}, "\n")))
+	return given[3] == hex.EncodeToString(sign(key, strings.Join([]string{"AWS4-HMAC-SHA256", date, scope, hex.EncodeToString(sum[:])}, "\n")))
 }
 
 func sign(key []byte, text string) []byte {

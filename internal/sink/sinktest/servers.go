@@ -2,6 +2,8 @@ package sinktest
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -18,8 +20,10 @@ const Password = "geheim'%/ä"
 
 // Server is a server program on loopback, which a test may kill and start again.
 type Server struct {
-	Port int
+	Port      int
+	SocketDir string // of a PostgreSQL server's Unix socket
 
+	user    *syscall.SysProcAttr // who runs a PostgreSQL server
 	t       testing.TB
 	command func() *exec.Cmd
 	ready   func() bool
@@ -141,10 +145,36 @@ func Postgres(t testing.TB) (s *Server, missing string) {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	return newServer(t, func(s *Server) *exec.Cmd {
+		s.SocketDir, s.user = dir, as
 		_ = os.Remove(filepath.Join(data, "postmaster.pid")) // of one that was killed
 		return run("postgres", "-D", data, "-p", strconv.Itoa(s.Port), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories="+dir)
 	}, func(s *Server) *exec.Cmd {
 		return run("pg_isready", "-q", "-h", "127.0.0.1", "-p", strconv.Itoa(s.Port))
+	}), ""
+}
+
+// PgBouncer starts a pool in transaction mode with one connection to a server from Postgres. If the
+// program is not installed, it returns what is missing.
+func PgBouncer(t testing.TB, postgres *Server) (s *Server, missing string) {
+	t.Helper()
+	program, err := exec.LookPath("pgbouncer")
+	if err != nil {
+		if program, err = exec.LookPath("/usr/sbin/pgbouncer"); err != nil {
+			return nil, "pgbouncer (Debian's package pgbouncer)"
+		}
+	}
+	users, settings := filepath.Join(postgres.SocketDir, "users.txt"), filepath.Join(postgres.SocketDir, "pool.ini")
+	return newServer(t, func(s *Server) *exec.Cmd {
+		text := fmt.Sprintf("[databases]\npostgres = host=127.0.0.1 port=%d\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = %d\nunix_socket_dir =\n"+
+			"auth_type = plain\nauth_file = %s\npool_mode = transaction\ndefault_pool_size = 1\n", postgres.Port, s.Port, users)
+		if err := errors.Join(os.WriteFile(settings, []byte(text), 0o644), os.WriteFile(users, []byte(`"flow" "`+Password+`"`+"\n"), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		c := exec.Command(program, settings)
+		c.SysProcAttr, c.Dir = postgres.user, postgres.SocketDir
+		return c
+	}, func(s *Server) *exec.Cmd {
+		return exec.Command(filepath.Join(filepath.Dir(postgres.running.Path), "pg_isready"), "-q", "-h", "127.0.0.1", "-p", strconv.Itoa(s.Port), "-U", "flow", "-d", "postgres")
 	}), ""
 }
 
