@@ -37,6 +37,8 @@ type System struct {
 	// Traced hears of each call that ends on a partition which this node leads, with its record, of which it
 	// keeps nothing, and must not block. nil: nobody does. It is set before there are partitions.
 	Traced func(*messages.Call)
+	// Span returns a call's position in its trace, with the sampling decision. It is set with Traced.
+	Span func(*messages.Call) messages.Span
 
 	mu      sync.Mutex
 	alarms  map[*alarm]struct{}

@@ -100,7 +100,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.StringVar(&c.Runtime, "runtime", "", "`directory` where this machine's nodes find each other (default: in the user's runtime directory)")
 	f.StringVar(&c.FeatureLevel, "feature-level", "", fmt.Sprintf("highest feature `level` to support, 0 to %d: the network stays there, so that its nodes can go back to an older version (default: %[1]d)", messages.FeatureLevel))
 	f.BoolVar(&c.Restored, "restored", false, "the data directory was restored from a copy on purpose: go on from it, and give up what it lacks")
-	f.StringVar(&c.Traces, "traces", "", "`URL` that takes traces by OpenTelemetry's protocol over HTTP, like http://127.0.0.1:4318 (default: none are told)")
+	f.StringVar(&c.Traces, "traces", "", "`URL` of an OpenTelemetry collector's OTLP/HTTP receiver, such as http://127.0.0.1:4318 (default: $OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing)")
 	f.StringVar(&c.Pprof, "pprof", "", "loopback `address` to serve profiles on")
 	f.StringVar(&o.logLevel, "log-level", "warn", "debug, info, warn or error")
 	f.StringVar(&o.logFormat, "log-format", "text", "text or json")
@@ -123,7 +123,6 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	if o.logFormat == "json" {
 		c.Announce = newLines(os.Stdout)
 	}
-	c.TraceHeaders, _ = env("OTEL_EXPORTER_OTLP_HEADERS") // by its usual name: it may hold a secret, which is no flag
 	o.unknown = unknown(f, os.Environ())
 	for i, address := range c.Join { // the whole line that an invite was printed in will do, and so will a space behind a comma
 		if words := strings.Fields(address); len(words) > 0 {

@@ -64,8 +64,7 @@ type Config struct {
 	FeatureLevel string
 	Restored     bool   // the data directory is from a copy: what it lacks of what the node had acknowledged is given up
 	Pprof        string // address to serve profiles on; empty: none
-	Traces       string // URL that takes traces by OTLP over HTTP; empty: none are told
-	TraceHeaders string // for that URL: NAME=VALUE, parted by commas
+	Traces       string // URL that receives traces by OTLP over HTTP; if empty, the OTEL_* variables decide
 	Logger       *slog.Logger
 	Announce     io.Writer // where the one line goes that says where it listens; default: stdout
 	Watchdog     []string  // command that guards a worker; default: this executable, "watchdog"
@@ -209,7 +208,8 @@ func (c Config) validateTraces() error {
 	if c.Traces == "" {
 		return nil
 	}
-	return traces.Check(c.Traces, c.TraceHeaders)
+	_, err := traces.Load(c.Traces, slog.New(slog.DiscardHandler))
+	return err
 }
 
 // gossipKey is the decoded key, or nil.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/elasticcode/flow/internal/node/traces"
 )
@@ -9,10 +10,14 @@ import (
 // tellTraces has a collector told of the calls that end on partitions which this node leads, until the
 // closers end it: behind these, so that the last calls are told, too.
 func (n *Node) tellTraces(c *closers) {
-	if n.config.Traces == "" {
+	config, err := traces.Load(n.config.Traces, n.log)
+	if err != nil { // The variables may be meant for functions, so they do not stop the node.
+		n.log.Warn("tracing is off", "error", err)
+	}
+	if config == nil {
 		return
 	}
-	exporter := traces.New(n.config.Traces, n.config.TraceHeaders, n.name(), n.log)
+	exporter := traces.New(config, n.name(), n.log)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
@@ -24,5 +29,11 @@ func (n *Node) tellTraces(c *closers) {
 		<-ended
 		return nil
 	})
-	n.system.Traced = exporter.Ended
+	n.system.Traced, n.system.Span = exporter.Ended, exporter.Span
+}
+
+// traced reports whether the node exports traces.
+func (c Config) traced() bool {
+	config, _ := traces.Load(c.Traces, slog.New(slog.DiscardHandler)) // tellTraces logs the error.
+	return config != nil
 }

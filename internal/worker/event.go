@@ -11,7 +11,7 @@ type Work struct {
 	Arguments *messages.Arguments
 	Socket    string // its name, which the code can read as FLOW_SOCKET
 	Tracking  messages.CallID
-	Trace     string // its place in a trace, which the code can read as TRACEPARENT; empty: it is not traced
+	Trace     string // its place in a trace, as TRACEPARENT and, after a NUL, an optional TRACESTATE; empty: it is not traced
 
 	stays bool // it is never taken back; Send decides that
 }

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"strings"
 	"testing"
 )
 
@@ -9,24 +10,25 @@ func TestFunctionsKnowTheirPlaceInATrace(t *testing.T) {
 	const trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 	for language, begin := range map[string]func() *subject{
 		"Python": func() *subject {
-			return start(t, "import os\nfrom elasticcode import this_call\ndef f(): return [this_call().traceparent, os.environ.get('TRACEPARENT', ''), os.environ['FLOW_SOCKET']]\n")
+			return start(t, "import os\nfrom elasticcode import this_call\ndef f(): return [this_call().traceparent, os.environ.get('TRACEPARENT', ''), os.environ.get('TRACESTATE', ''), os.environ['FLOW_SOCKET']]\n")
 		},
 		"Node.js": func() *subject {
-			return inNodeJS(t, "exports.f = () => { const { traceparent, socket } = elasticcode.thisCall(); return [traceparent, traceparent, socket] }", takes("f"))
+			return inNodeJS(t, "exports.f = () => { const { traceparent, tracestate, socket } = elasticcode.thisCall(); return [traceparent, traceparent, tracestate, socket] }", takes("f"))
 		},
 	} {
 		t.Run(language, func(t *testing.T) {
 			s := begin()
 			expect[Ready](s)
-			for _, trace := range []string{trace, "", trace} {
+			for _, trace := range []string{trace + "\x00a=1,b=2", "", trace} {
 				w := work("call"+trace, "f")
 				w.Socket, w.Trace = "s", trace
 				if err := s.Send(w); err != nil {
 					t.Fatal(err)
 				}
+				trace, state, _ := strings.Cut(trace, "\x00")
 				for {
 					if d, ok := (<-s.events).(*Done); ok {
-						if got, want := string(d.Result), `["`+trace+`","`+trace+`","s"]`; got != want {
+						if got, want := string(d.Result), `["`+trace+`","`+trace+`","`+state+`","s"]`; got != want {
 							t.Errorf("with trace %q: %s", trace, got)
 						}
 						break

@@ -50,7 +50,11 @@ func Trace(level func() uint32, field string, header http.Header) []byte {
 	if field == "" && len(header[messages.TraceHeader]) == 0 || level() < messages.LevelTraces {
 		return nil
 	}
-	return messages.ParseTrace(field, header)
+	trace := messages.ParseTrace(field, header)
+	if level() < messages.LevelTraceState { // Older replicas would store it differently.
+		return trace
+	}
+	return messages.WithTraceState(trace, header)
 }
 
 // Rows reads the number of rows of a page; 0: the default.

@@ -1,85 +1,52 @@
-// Package traces tells an OpenTelemetry collector of calls that have ended, by OTLP over HTTP. It never holds a call
-// up: what the collector does not take in time is left out.
+// Package traces exports a span for each completed call to an OpenTelemetry collector, by OTLP over
+// HTTP. Exporting never delays a call: spans that the collector does not accept in time are dropped
+// and counted in the log.
 package traces
 
 import (
-	"bytes"
 	"context"
-	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
-	"net/url"
-	"strings"
 	"sync/atomic"
 	"time"
 
+	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
 
 const (
-	held      = 8192 // spans that wait for the collector
-	atOnce    = 512  // spans of a request
-	gatherFor = time.Second
-	sendFor   = 10 * time.Second // one request
-	tellEvery = time.Minute      // that spans were left out
-	path      = "/v1/traces"
+	flushTimeout = 5 * time.Second // for the remaining spans when the node stops
+	warnEvery    = time.Minute
 )
 
-// Exporter sends the spans of calls.
+// uploader sends a batch, with retries. It returns how many of the spans were lost.
+type uploader interface {
+	upload(ctx context.Context, batch *tracepb.ResourceSpans) (lost int, err error)
+	close()
+}
+
+// Exporter queues the spans of calls and sends them in batches.
 type Exporter struct {
-	url     string
-	headers http.Header
-	node    string
-	log     *slog.Logger
-	spans   chan *tracepb.Span
-	lost    atomic.Int64
-	client  http.Client
+	config    *Config
+	collector uploader
+	resource  *resourcepb.Resource
+	log       *slog.Logger
+	spans     chan *tracepb.Span
+	lost      atomic.Int64 // spans that the log does not mention yet
 }
 
-// Check says what is wrong with the URL of a collector, or its headers.
-func Check(address, headers string) error {
-	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("--traces %s: want a URL like http://127.0.0.1:4318", address)
-	}
-	_, err = parseHeaders(headers)
-	return err
+// New returns an exporter for the named node. Run sends its spans.
+func New(config *Config, node string, log *slog.Logger) *Exporter {
+	return &Exporter{config: config, collector: newCollector(config), resource: resourceOf(node), log: log, spans: make(chan *tracepb.Span, config.queueSize)}
 }
 
-// New makes an exporter to a collector. Run sends.
-func New(address, headers, node string, log *slog.Logger) *Exporter {
-	e := &Exporter{url: address, node: node, log: log, spans: make(chan *tracepb.Span, held), client: http.Client{Timeout: sendFor}}
-	if u, err := url.Parse(address); err == nil && strings.Trim(u.Path, "/") == "" {
-		e.url = strings.TrimSuffix(address, "/") + path
-	}
-	e.headers, _ = parseHeaders(headers) // Check has refused what is none
-	return e
-}
+// Span returns a call's position in its trace, with this node's sampling decision.
+func (e *Exporter) Span(c *messages.Call) messages.Span { return e.config.sampler.span(c) }
 
-// parseHeaders reads NAME=VALUE,NAME=VALUE, as OTEL_EXPORTER_OTLP_HEADERS has it.
-func parseHeaders(text string) (http.Header, error) {
-	headers := http.Header{}
-	for pair := range strings.SplitSeq(text, ",") {
-		if strings.TrimSpace(pair) == "" {
-			continue
-		}
-		name, value, ok := strings.Cut(pair, "=")
-		plain, err := url.PathUnescape(strings.TrimSpace(value))
-		if !ok || err != nil {
-			return nil, fmt.Errorf("OTEL_EXPORTER_OTLP_HEADERS: want NAME=VALUE, parted by commas")
-		}
-		headers.Set(strings.TrimSpace(name), plain)
-	}
-	return headers, nil
-}
-
-// Ended takes a call that has ended.
+// Ended queues the span of a completed call. It never blocks.
 func (e *Exporter) Ended(c *messages.Call) {
-	place := messages.SpanOf(c)
+	place := e.Span(c)
 	if !place.Sampled {
 		return
 	}
@@ -90,81 +57,54 @@ func (e *Exporter) Ended(c *messages.Call) {
 	}
 }
 
-// Run sends spans until the context ends, and then those that are left.
+// Run sends spans until ctx is done, and then the remaining ones for up to flushTimeout.
 func (e *Exporter) Run(ctx context.Context) {
-	told := time.Time{}
+	defer e.collector.close()
+	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(flushTimeout, cancel) })()
+	var warned time.Time
+	var cause error
 	for {
-		batch, more := e.gather(ctx)
+		batch := e.gather(ctx)
 		if len(batch) > 0 {
-			if err := e.send(batch); err != nil {
-				e.lost.Add(int64(len(batch)))
-				e.log.Debug("traces were not taken", "error", err)
+			lost, err := e.collector.upload(sending, requestOf(e.resource, batch))
+			if e.lost.Add(int64(lost)); err != nil {
+				cause = err
 			}
 		}
-		if n := e.lost.Load(); n > 0 && time.Since(told) > tellEvery {
-			e.log.Warn("calls are missing in traces: the collector does not take them, or not fast enough", "collector", e.url, "missing", e.lost.Swap(0))
-			told = time.Now()
+		done := len(batch) == 0
+		if e.lost.Load() > 0 && (done || time.Since(warned) > warnEvery) {
+			reason := "the queue is full"
+			if cause != nil {
+				reason = cause.Error()
+			}
+			e.log.Warn("calls are missing in traces", "collector", e.config.endpoint.Host, "missing", e.lost.Swap(0), "error", reason)
+			warned, cause = time.Now(), nil
 		}
-		if !more {
+		if done {
 			return
 		}
 	}
 }
 
-// gather waits for a span, and for those that come soon after it.
-func (e *Exporter) gather(ctx context.Context) (batch []*tracepb.Span, more bool) {
-	select {
-	case s := <-e.spans:
-		batch = append(batch, s)
-	case <-ctx.Done():
-		return e.left(batch), false
-	}
-	soon := time.NewTimer(gatherFor)
-	defer soon.Stop()
-	for len(batch) < atOnce {
+// gather waits for a span and for those that follow soon. Once ctx is done it returns only queued
+// spans, and so an empty batch in the end.
+func (e *Exporter) gather(ctx context.Context) (batch []*tracepb.Span) {
+	var due <-chan time.Time
+	for len(batch) < e.config.batchSize {
 		select {
-		case s := <-e.spans:
-			batch = append(batch, s)
-		case <-soon.C:
-			return batch, true
-		case <-ctx.Done():
-			return e.left(batch), false
-		}
-	}
-	return batch, true
-}
-
-// left adds what waits.
-func (e *Exporter) left(batch []*tracepb.Span) []*tracepb.Span {
-	for {
-		select {
-		case s := <-e.spans:
-			batch = append(batch, s)
-		default:
+		case span := <-e.spans:
+			if batch = append(batch, span); due == nil {
+				due = time.After(e.config.delay)
+			}
+		case <-due:
 			return batch
+		case <-ctx.Done():
+			if len(e.spans) == 0 {
+				return batch
+			}
 		}
 	}
-}
-
-func (e *Exporter) send(spans []*tracepb.Span) error {
-	body, err := proto.Marshal(requestOf(e.node, spans))
-	if err != nil {
-		return err
-	}
-	request, err := http.NewRequest(http.MethodPost, e.url, bytes.NewReader(body)) // it has its own time limit, beyond the node's end
-	if err != nil {
-		return err
-	}
-	request.Header = e.headers.Clone()
-	request.Header.Set("Content-Type", "application/x-protobuf")
-	response, err := e.client.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 1<<20)) // so that the connection is used again
-	if response.StatusCode/100 != 2 {
-		return fmt.Errorf("it answered %s", response.Status)
-	}
-	return nil
+	return batch
 }

@@ -2,8 +2,11 @@ package traces
 
 import (
 	"bytes"
+	"maps"
+	"slices"
 	"strings"
 
+	"go.opentelemetry.io/otel/sdk/resource"
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
@@ -13,19 +16,30 @@ import (
 
 const maxMessage = 1024 // bytes of an error's message
 
-// requestOf is what a collector gets: TracesData is encoded like the request, without gRPC's code beside it.
-func requestOf(node string, spans []*tracepb.Span) *tracepb.TracesData {
-	return &tracepb.TracesData{ResourceSpans: []*tracepb.ResourceSpans{{
-		Resource:   &resourcepb.Resource{Attributes: []*commonpb.KeyValue{text("service.name", "flow"), text("service.instance.id", node), text("service.version", messages.Version)}},
-		ScopeSpans: []*tracepb.ScopeSpans{{Scope: &commonpb.InstrumentationScope{Name: "github.com/elasticcode/flow"}, Spans: spans}},
-	}}}
+// resourceOf describes a node. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the defaults.
+func resourceOf(node string) *resourcepb.Resource {
+	values := map[string]string{"service.name": "flow", "service.instance.id": node, "service.version": messages.Version}
+	for _, a := range resource.Environment().Attributes() {
+		values[string(a.Key)] = a.Value.AsString()
+	}
+	r := &resourcepb.Resource{}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		r.Attributes = append(r.Attributes, text(key, values[key]))
+	}
+	return r
+}
+
+// requestOf returns a batch of spans as the collector receives it.
+func requestOf(r *resourcepb.Resource, spans []*tracepb.Span) *tracepb.ResourceSpans {
+	scope := &commonpb.InstrumentationScope{Name: "github.com/elasticcode/flow"}
+	return &tracepb.ResourceSpans{Resource: r, ScopeSpans: []*tracepb.ScopeSpans{{Scope: scope, Spans: spans}}}
 }
 
 // spanOf is a call from when it was received until it ended. When its attempts began and ended is told by events;
 // the names of attributes are OpenTelemetry's where it has some (semantic conventions 1.37).
 func spanOf(c *messages.Call, place messages.Span) *tracepb.Span {
 	s := &tracepb.Span{
-		TraceId: bytes.Clone(place.Trace), SpanId: bytes.Clone(place.Span), ParentSpanId: bytes.Clone(place.Parent),
+		TraceId: bytes.Clone(place.Trace), SpanId: bytes.Clone(place.Span), ParentSpanId: bytes.Clone(place.Parent), TraceState: place.State,
 		Name: c.Name, Kind: tracepb.Span_SPAN_KIND_CONSUMER, StartTimeUnixNano: nanos(c.Received), EndTimeUnixNano: nanos(max(c.Finished, c.Received)),
 		Attributes: []*commonpb.KeyValue{
 			text("flow.call", messages.CallIDFrom(c.Id).String()), text("flow.run", messages.CallIDFrom(c.Tracking).String()),

@@ -15,7 +15,7 @@ const IDS = 36; // bytes of an id
 
 /**
  * What stands together in a request since it is mostly as it was for the one before: it is read once.
- * @typedef {{bytes: Buffer, attempt: string, name: string, socket: string, trace: string}} Target
+ * @typedef {{bytes: Buffer, attempt: string, name: string, socket: string, trace: string, traceState: string}} Target
  * @typedef {{started: number, ended: number, outcome: number, result: string, log: Buffer, texts: Buffer[]}} Answer times are microseconds
  */
 
@@ -59,7 +59,7 @@ class Requests {
     this.seq = 0;
     this.stays = false; // the node will not take it back
     /** @type {Target} */
-    this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '' };
+    this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '', traceState: '' };
   }
 
   /** Waits for more bytes; false: the node has closed the pipe. */
@@ -135,8 +135,8 @@ class Requests {
 /** @param {Buffer} bytes @returns {Target} */
 function targetOf(bytes) {
   const behindName = 6 + bytes.readUInt16BE(4);
-  const [socket, trace = ''] = bytes.toString('utf8', behindName).split('\0'); // the latter of a call that is traced
-  return { bytes, attempt: String(bytes.readUInt32BE(0)), name: bytes.toString('utf8', 6, behindName), socket, trace };
+  const [socket, trace = '', traceState = ''] = bytes.toString('utf8', behindName).split('\0'); // only a traced call has the last two
+  return { bytes, attempt: String(bytes.readUInt32BE(0)), name: bytes.toString('utf8', 6, behindName), socket, trace, traceState };
 }
 
 const small = Buffer.alloc(4096); // most answers are made in the same place

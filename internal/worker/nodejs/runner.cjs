@@ -97,7 +97,7 @@ class Runner {
     const { seq, call, tracking, target } = requests;
     if (!call) throw new Error('no call is running');
     return {
-      id: call, key: call, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, signal: aborts.signal,
+      id: call, key: call, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, tracestate: target.traceState, signal: aborts.signal,
       progress: (/** @type {number} */ done, /** @type {number} */ total) => live.progress(seq, done, total),
     };
   }

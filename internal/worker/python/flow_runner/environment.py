@@ -12,7 +12,13 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 NAMES = (b"FLOW_CALL", b"FLOW_TRACKING", b"FLOW_ATTEMPT", b"FLOW_SOCKET")
-TRACE = b"TRACEPARENT"  # of a call that is traced; it stands behind the socket's name and a NUL
+TRACE = (b"TRACEPARENT", b"TRACESTATE")  # only a traced call has them
+
+
+def split_trace(target: bytes) -> tuple[bytes, dict[bytes, bytes]]:
+    """Returns the socket's name and the trace variables that follow it, separated by NULs."""
+    socket, *values = target.split(b"\0")
+    return socket, dict(zip(TRACE, values))
 
 
 class CallEnvironment:
@@ -31,7 +37,7 @@ class CallEnvironment:
 
         self.copy: dict[bytes, bytes] = os.environ._data  # type: ignore
         self.call: bytes | None = None
-        self.traced = False
+        self.traced: dict[bytes, bytes] = {}
         self.others: dict[bytes, bytes] = {}
         if not isinstance(self.copy, dict):
             raise TypeError("os.environ keeps its copy in another way")
@@ -63,12 +69,10 @@ class CallEnvironment:
         copy[b"FLOW_TRACKING"] = tracking
 
     def show_others(self, attempt: bytes, socket: bytes) -> None:
-        socket, _, trace = socket.partition(b"\0")
-        if trace:
-            self.copy[TRACE] = trace
-        elif self.traced:
-            self.copy.pop(TRACE, None)
-        self.traced = bool(trace)
+        for name in self.traced:
+            self.copy.pop(name, None)
+        socket, self.traced = split_trace(socket)
+        self.copy.update(self.traced)
         self.others = {b"FLOW_ATTEMPT": attempt, b"FLOW_SOCKET": socket}
         for name, value in self.others.items():
             self.TEXT.pack_into(self.memory, self.start[name] + len(name) + 1, value)
@@ -80,19 +84,16 @@ class PlainCallEnvironment:
 
     def __init__(self) -> None:
         self.others: dict[bytes, bytes] = {}
-        self.traced = False
+        self.traced: dict[bytes, bytes] = {}
 
     def show(self, call: bytes, tracking: bytes) -> None:
         os.environb.update({b"FLOW_CALL": call, b"FLOW_TRACKING": tracking, **self.others})
 
     def show_others(self, attempt: bytes, socket: bytes) -> None:
-        socket, _, trace = socket.partition(b"\0")
-        self.others = {b"FLOW_ATTEMPT": attempt, b"FLOW_SOCKET": socket}
-        if trace:
-            self.others[TRACE] = trace
-        elif self.traced:
-            os.environb.pop(TRACE, None)
-        self.traced = bool(trace)
+        for name in self.traced:
+            os.environb.pop(name, None)
+        socket, self.traced = split_trace(socket)
+        self.others = {b"FLOW_ATTEMPT": attempt, b"FLOW_SOCKET": socket, **self.traced}
 
     def anew(self) -> None:
         pass
@@ -110,7 +111,8 @@ class Variables:
 
     def __init__(self, environment: CallEnvironment | PlainCallEnvironment, changed: Callable[[], Any]):
         """changed is called whenever a variable is set or removed."""
-        self.environment, self.first = environment, self.now()
+        self.environment = environment
+        self.first = self.now()
 
         class Environ(type(os.environ)):  # type: ignore
             def __setitem__(self, name: Any, value: Any) -> None:
@@ -124,7 +126,7 @@ class Variables:
         os.environ.__class__ = os.environb.__class__ = Environ
 
     def now(self) -> dict[bytes, bytes]:
-        return {name: value for name, value in os.environb.items() if name not in NAMES and not (name == TRACE and self.environment.traced)}
+        return {name: value for name, value in os.environb.items() if name not in NAMES and name not in self.environment.traced}
 
     def restore(self) -> None:
         now = self.now()

@@ -20,7 +20,7 @@ from time import time_ns
 import flow_runner
 
 from . import lending
-from .environment import NAMES, TRACE
+from .environment import NAMES, TRACE, split_trace
 from .pipe import (
     ALONE, ANSWERS, BEGUN, BEGUN_FRAME, CANCEL, CANCEL_FRAME, DONE, DONE_FRAME, GOES, GOES_FRAME, INTERRUPTED, LEFT, OK, REQUEST, REQUESTS,
     RESULT, RESULT_FRAME, SAID, SAID_FRAME, TARGET, TREE, WAITS, WAITS_FRAME, receive, write_all,
@@ -52,10 +52,9 @@ class Call:
         _, self.seq, call, tracking, _ = request
         attempt, n_function = TARGET.unpack_from(target)
         self.function = target[TARGET.size : TARGET.size + n_function].decode()
-        socket, _, trace = target[TARGET.size + n_function :].partition(b"\0")
+        socket, trace = split_trace(target[TARGET.size + n_function :])
         self.names = dict(zip(NAMES, (call, tracking, b"%d" % attempt, socket)))
-        if trace:
-            self.names[TRACE] = trace
+        self.names.update(trace)
         self.loop, self.interrupted, self.over, self.waits = loop, False, False, 0
         self.task: Any = None
         self.log = Log(max_log, self)  # type: ignore
@@ -109,7 +108,7 @@ class Names(dict):
     """What os.environ knows, with the names of the call that asks."""
 
     def __getitem__(self, name: bytes) -> bytes:
-        call = CURRENT.get() if name in NAMES or name == TRACE else None
+        call = CURRENT.get() if name in NAMES or name in TRACE else None
         return dict.__getitem__(self, name) if call is None or name not in call.names else call.names[name]
 
 
