@@ -220,15 +220,19 @@ func (c *cli) fileText(ctx context.Context, file string) (string, error) {
 // readCode has the node read the repositories that a plan needs, and tells of each.
 func (c *cli) readCode(ctx context.Context, net *client.Client, request *messages.ComposeRequest, plan *messages.ComposePlan) error {
 	var names []string
+	processors := int64(0)
 	for _, change := range plan.Changes {
 		if change.Reads {
+			processors++
+		}
+		if change.Reads && change.SameCommitAs == "" {
 			names = append(names, change.Name)
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	c.notef("reading the code of %s", counted(int64(len(names)), "processor"))
+	c.notef("reading the code of %s", counted(processors, "processor"))
 	var mu sync.Mutex
 	done := 0
 	g, ctx := errgroup.WithContext(ctx)

@@ -152,6 +152,9 @@ func (b *builder) runWith(ctx context.Context, env []string, dir string, argv ..
 		"PIP_DISABLE_PIP_VERSION_CHECK=1", "PIP_NO_INPUT=1", "PIP_PROGRESS_BAR=off", "PYTHONUNBUFFERED=1", "NO_COLOR=1",
 		"PIP_USER=0", "PIP_REQUIRE_VIRTUALENV=0", // what a pip.conf says of these is for the user's own packages
 	}, env...)
+	if !editable.MatchString(b.needs.Requirements) {
+		settings = append(settings, "UV_NO_EDITABLE=1") // uv would link workspace members to a copy that is removed
+	}
 	if os.Getenv("PIP_RETRIES") == "" { // a node without network is to find out soon
 		settings = append(settings, "PIP_RETRIES=1")
 	}

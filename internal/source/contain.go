@@ -128,6 +128,9 @@ func (s *Source) installContained(ctx context.Context, n needs, c checkout, e *m
 			return "", buildFailure(c, err)
 		}
 	}
+	if n.project && n.Local != "" {
+		n.Requirements += "\n" + project{folder: n.Package, requires: n.Local}.requiresFrom(n.Folder)
+	}
 	// Python would not find an editable package in pip's --target, which is no site directory.
 	for name, text := range map[string]string{"requirements.txt": editable.ReplaceAllString(n.Requirements, ""), "constraints.txt": n.Constraints} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o600); err != nil {

@@ -33,6 +33,7 @@ type needs struct {
 	Constraints  string `json:",omitempty"`
 	Folder       string `json:",omitempty"` // from which paths in the requirements lead
 	Package      string `json:",omitempty"` // folder of the project, when it is not the root
+	Local        string `json:",omitempty"` // requirements for the project's dependencies in the checkout, relative to Package
 
 	project bool // it is a package, which is installed
 }
@@ -100,7 +101,7 @@ func needsOf(p *messages.Processor, python interpreter, c checkout) (needs, erro
 	}
 	n.Requirements, n.Constraints = r.text, r.constraints
 	if n.project = project.isPackage; n.project {
-		n.Package = project.folder
+		n.Package, n.Local = project.folder, project.local
 	} else if project.requires != "" {
 		n.Requirements = strings.TrimSpace(n.Requirements + "\n" + project.requiresFrom(r.folder))
 	}

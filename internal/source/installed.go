@@ -3,9 +3,11 @@ package source
 import (
 	"bytes"
 	"encoding/csv"
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
+	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -70,7 +72,7 @@ func (b *builder) installedFiles() (site string, files []string, err error) {
 		if err != nil {
 			return "", nil, err
 		}
-		if !bytes.Contains(text, []byte(filepath.ToSlash(b.scratch))) {
+		if !cameFrom(text, filepath.Join(b.scratch, "sources", filepath.FromSlash(b.needs.Package))) {
 			continue
 		}
 		record, err := os.Open(filepath.Join(filepath.Dir(origin), "RECORD"))
@@ -95,6 +97,21 @@ func (b *builder) installedFiles() (site string, files []string, err error) {
 		}
 	}
 	return "", nil, nil
+}
+
+// cameFrom reports whether a direct_url.json names a folder. Other packages can come from the same checkout.
+func cameFrom(origin []byte, dir string) bool {
+	var direct struct{ URL string }
+	if json.Unmarshal(origin, &direct) != nil {
+		return false
+	}
+	address, err := url.Parse(direct.URL)
+	if err != nil {
+		return false
+	}
+	named, err := os.Stat(address.Path)
+	wanted, wantedErr := os.Stat(dir)
+	return err == nil && wantedErr == nil && os.SameFile(named, wanted)
 }
 
 // linkCheckout lets Python find in the checkout what it has just as it was installed.

@@ -36,12 +36,12 @@ type python struct {
 }
 
 func (l python) functions(ctx context.Context, p *messages.Processor, m module, commit string, text []byte) ([]*messages.Function, error) {
-	functions, err := readFunctions(ctx, l.interpreter, m, commit, text)
+	functions, err := l.readFunctions(ctx, m, commit, text)
 	if err != nil {
 		return nil, err
 	}
 	return override(m, functions, p.GetOverrides(), "Python "+l.Version, func(text []byte) ([]*messages.Function, string, error) {
-		return parseFunctions(ctx, l.interpreter, m, text)
+		return l.parseFunctions(ctx, m, text)
 	})
 }
 

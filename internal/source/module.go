@@ -168,12 +168,12 @@ func readFile(tree *object.Tree, file string) ([]byte, error) {
 var functionsScript string
 
 // readFunctions reads a module's syntax tree with the Python that will run it.
-func readFunctions(ctx context.Context, python interpreter, m module, commit string, text []byte) ([]*messages.Function, error) {
-	functions, reason, err := parseFunctions(ctx, python, m, text)
+func (l python) readFunctions(ctx context.Context, m module, commit string, text []byte) ([]*messages.Function, error) {
+	functions, reason, err := l.parseFunctions(ctx, m, text)
 	if err != nil {
 		return nil, err
 	}
-	return readable(m, commit, "Python "+python.Version, functions, reason)
+	return readable(m, commit, "Python "+l.Version, functions, reason)
 }
 
 // readable refuses a module that cannot be read, which has a reason, and one that has too many functions.
@@ -188,8 +188,10 @@ func readable(m module, commit, by string, functions []*messages.Function, reaso
 }
 
 // parseFunctions gives the public functions of a text, or why it is no Python.
-func parseFunctions(ctx context.Context, python interpreter, m module, text []byte) (functions []*messages.Function, reason string, err error) {
-	return parsedFunctions(m, func() ([]byte, error) { return python.script(ctx, functionsScript, text) })
+func (l python) parseFunctions(ctx context.Context, m module, text []byte) (functions []*messages.Function, reason string, err error) {
+	return parsedFunctions(m, func() ([]byte, error) {
+		return l.source.parse(l.interpreter, text, nil, func() ([]byte, error) { return l.script(ctx, functionsScript, text) })
+	})
 }
 
 // parsedFunctions takes what one of our readers writes of a module's text.

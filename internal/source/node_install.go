@@ -2,9 +2,6 @@ package source
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -73,16 +70,6 @@ func (n nodeInstall) committed() bool {
 		found, err := os.Lstat(dir)
 		return err == nil && found.IsDir()
 	})
-}
-
-// keyOf returns a directory name for everything that an install depends on.
-func keyOf(parts ...any) string {
-	text, err := json.Marshal(parts)
-	if err != nil {
-		panic(err) // only strings and numbers
-	}
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:12])
 }
 
 // sharedKey returns the parts of a shared environment's key. Compiled packages need one version of Node.js.

@@ -101,6 +101,10 @@ func (l nodejs) functions(ctx context.Context, p *messages.Processor, m module, 
 
 // read parses a text with the parser that Node.js has for its own prompt (lib/internal/repl/await.js).
 func (l nodejs) read(ctx context.Context, text []byte, arguments ...string) ([]byte, error) {
+	return l.source.parse(l.interpreter, text, arguments, func() ([]byte, error) { return l.runParser(ctx, text, arguments) })
+}
+
+func (l nodejs) runParser(ctx context.Context, text []byte, arguments []string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, scriptLimit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, l.Path, append([]string{"--expose-internals", "--no-warnings", "-e", nodeFunctionsScript, "--"}, arguments...)...)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -58,7 +59,15 @@ func (b *builder) pipInstall(ctx context.Context, flags ...string) error {
 	if _, err := os.Stat(filepath.Join(b.scratch, "sources", ".git")); err != nil {
 		env = append(env, "SETUPTOOLS_SCM_PRETEND_VERSION=0.0+g"+b.checkout.commit[:10]) // there is no history to take a version from
 	}
-	return b.runWith(ctx, env, dir, append(append(append([]string{}, b.install...), flags...), ".")...)
+	argv := slices.Concat(b.install, flags)
+	if b.needs.Local != "" { // in the same command, so that a version conflict is an error and not a download
+		list := filepath.Join(b.scratch, "local.txt")
+		if err := os.WriteFile(list, []byte(b.needs.Local+"\n"), 0o600); err != nil {
+			return err
+		}
+		argv = append(argv, "-r", list)
+	}
+	return b.runWith(ctx, env, dir, append(argv, ".")...)
 }
 
 func (b *builder) copySources(ctx context.Context) (string, error) {
@@ -211,7 +220,7 @@ func (b *builder) runFromCheckout(ctx context.Context, why error) error {
 		b.progress("it has to be built, by " + project.Build.Backend)
 		return why
 	}
-	requires, err := project.requires()
+	requires, err := project.requires(b.checkout.dir, path.Clean(b.needs.Package))
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,10 @@ import (
 // runs from where it lies.
 type pyproject struct {
 	Project *struct {
-		Dependencies []string `toml:"dependencies"`
-		Dynamic      []string `toml:"dynamic"`
+		Name         string              `toml:"name"`
+		Dependencies []string            `toml:"dependencies"`
+		Optional     map[string][]string `toml:"optional-dependencies"`
+		Dynamic      []string            `toml:"dynamic"`
 	} `toml:"project"`
 	Build *struct {
 		Backend string `toml:"build-backend"`
@@ -37,9 +39,13 @@ type pyproject struct {
 			Distribution *bool `toml:"distribution"`
 		} `toml:"pdm"`
 		UV struct {
-			Package *bool          `toml:"package"`
-			Sources map[string]any `toml:"sources"`
-			Index   []struct {
+			Package   *bool          `toml:"package"`
+			Sources   map[string]any `toml:"sources"`
+			Workspace *struct {
+				Members []string `toml:"members"`
+				Exclude []string `toml:"exclude"`
+			} `toml:"workspace"`
+			Index []struct {
 				Name string `toml:"name"`
 				URL  string `toml:"url"`
 			} `toml:"index"`
@@ -54,6 +60,7 @@ type project struct {
 	folder    string // where it says so; empty: the root
 	isPackage bool   // it is to be installed
 	requires  string // of one that is not installed: lines of a requirements.txt
+	local     string // of a package: such lines for its dependencies in the checkout
 }
 
 // requiresFrom gives what is required as it reads from another folder.
@@ -91,9 +98,11 @@ func readProject(c checkout) (project, error) {
 		found := project{folder: strings.TrimPrefix(folder, ".")}
 		_, err = os.Stat(filepath.Join(c.dir, filepath.FromSlash(folder), "setup.py"))
 		if found.isPackage = p.isPackage(err == nil); found.isPackage {
+			local, _ := localDependencies(c.dir, folder, p)
+			found.local = strings.Join(local, "\n")
 			return found, nil
 		}
-		lines, err := p.requires()
+		lines, err := p.requires(c.dir, folder)
 		if err != nil {
 			return project{}, err
 		}
@@ -139,12 +148,15 @@ func (p *pyproject) isPackage(hasSetup bool) bool {
 }
 
 // requires gives the packages that the project needs, as lines of a requirements.txt.
-func (p *pyproject) requires() ([]string, error) {
+// The project is in a folder of the checkout dir.
+func (p *pyproject) requires(dir, folder string) ([]string, error) {
 	if p == nil {
 		return nil, nil
 	}
 	if p.Project != nil && len(p.Project.Dependencies) > 0 {
-		return p.fromSources(p.Project.Dependencies)
+		local, others := localDependencies(dir, folder, p)
+		lines, err := p.fromSources(others)
+		return append(local, lines...), err
 	}
 	if p.Tool.Poetry != nil {
 		return poetryRequirements(p.Tool.Poetry.Dependencies)
@@ -158,12 +170,7 @@ func (p *pyproject) fromSources(dependencies []string) ([]string, error) {
 	var lines []string
 	for _, line := range dependencies {
 		name, extras, rest := splitRequirement(line)
-		var source any
-		for of, s := range p.Tool.UV.Sources {
-			if normalName(of) == normalName(name) {
-				source = s
-			}
-		}
+		source := sourceNamed(p.Tool.UV.Sources, name)
 		if source == nil {
 			lines = append(lines, line)
 			continue

@@ -56,6 +56,8 @@ type Source struct {
 	limited      bool // it reads for somebody who may not use the files and keys of the node's user
 	locks        *locks
 	interpreters *interpreters
+	modules      *resultCache[moduleText]
+	parsed       *resultCache[[]byte]
 	git          string        // the git program; empty: there is none
 	installs     chan struct{} // full: as many installers run as may at once
 }
@@ -86,6 +88,7 @@ func New(config Config) (*Source, error) {
 		git: program, installs: make(chan struct{}, maxInstalls),
 		config: config, rules: rules{allow: config.Allow, deny: config.Deny},
 		locks: newLocks(filepath.Join(dir, "locks")), interpreters: newInterpreters(),
+		modules: new(resultCache[moduleText]), parsed: new(resultCache[[]byte]),
 	}, nil
 }
 
@@ -108,22 +111,18 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 		s = s.limit()
 	}
 	var commit string
-	var found module
-	var text []byte
+	var read moduleText
 	err := s.withMirror(ctx, p.GetGitrepo(), func(m *mirror) (err error) {
 		if commit, err = m.resolve(ctx, p); err != nil {
 			return err
 		}
-		tree, err := m.tree(commit)
-		if err != nil {
-			return err
-		}
-		if found, err = findModule(tree, p); err != nil || found.programs != nil {
-			return err
-		}
-		text, err = readFile(tree, found.file)
+		read, err = s.modules.get(keyOf(m.address.key(), commit, p.GetModule(), p.GetModulepath()), func() (moduleText, int, error) {
+			read, err := readModule(m, commit, p)
+			return read, len(read.text) + 100*len(read.programs), err
+		})
 		return err
 	})
+	found, text := read.module, read.text
 	if err != nil {
 		return "", nil, err
 	}
@@ -145,6 +144,18 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 		return "", nil, err
 	}
 	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
+}
+
+func readModule(m *mirror, commit string, p *messages.Processor) (read moduleText, err error) {
+	tree, err := m.tree(commit)
+	if err != nil {
+		return read, err
+	}
+	if read.module, err = findModule(tree, p); err != nil || read.programs != nil {
+		return read, err
+	}
+	read.text, err = readFile(tree, read.file)
+	return read, err
 }
 
 // Prepare makes a processor's code ready to run: the commit it resolved to

@@ -184,9 +184,10 @@ func short(commit string) string { return commit[:min(len(commit), 12)] }
 
 func (p *plan) answer() *messages.ComposePlan {
 	answer := &messages.ComposePlan{Document: p.document.Name, Warnings: p.warnings, Inverse: Inverse(p.document.Name, p.changes).YAML()}
+	same := p.sameCommits()
 	for _, c := range p.changes {
 		answer.Changes = append(answer.Changes, &messages.ComposeChange{Action: c.Action, Kind: c.Kind, Name: c.Name,
-			Values: c.values(), Mark: c.mark(), Conflict: p.conflicts(c), Reads: p.reads[c.Reference].GetGitrepo() != ""})
+			Values: c.values(), Mark: c.mark(), Conflict: p.conflicts(c), Reads: p.reads[c.Reference].GetGitrepo() != "", SameCommitAs: same[c.Reference]})
 	}
 	return answer
 }

@@ -46,11 +46,15 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 	if err != nil {
 		return nil, err
 	}
+	sealed := map[string]string{} // an address is encrypted once, so that its processors still name the same repository
 	for _, o := range wanted.Objects {
 		if address := o.Values[gitrepo]; o.Kind == messages.Kind_KIND_PROCESSOR && address != "" {
-			if o.Values[gitrepo], err = s.network.SealAddress(ctx, address); err != nil {
-				return nil, err
+			if sealed[address] == "" {
+				if sealed[address], err = s.network.SealAddress(ctx, address); err != nil {
+					return nil, err
+				}
 			}
+			o.Values[gitrepo] = sealed[address]
 		}
 	}
 	found := map[string]*code{}
@@ -183,27 +187,6 @@ func keyOf(p *messages.Processor) string {
 		Module: p.Module, Modulepath: p.Modulepath, Python: p.Python, Overrides: p.Overrides,
 		UseContainer: p.UseContainer, ContainerImage: p.ContainerImage, ContainerVersion: p.ContainerVersion})
 	return string(b)
-}
-
-// read looks at code in repositories.
-func (s *Service) read(ctx context.Context, lacking []*messages.Processor, found map[string]*code) error {
-	results := make([]*code, len(lacking))
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(maxReads)
-	for i, p := range lacking {
-		g.Go(func() error {
-			commit, functions, err := s.network.Inspect(ctx, p)
-			results[i] = &code{commit, functions}
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return err
-	}
-	for i, p := range lacking {
-		found[keyOf(p)] = results[i]
-	}
-	return nil
 }
 
 // try carries the changes out on a state that is thrown away, and looks at what came of
