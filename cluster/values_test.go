@@ -41,17 +41,21 @@ func TestUploadSucceedsOnlyIfEveryChunkIsStored(t *testing.T) {
 	}
 }
 
-func TestBringReportsARejectedChunk(t *testing.T) {
+func TestBringStoresEveryValueOrReportsTheRejection(t *testing.T) {
 	w := newWorld(t, 1, 0)
 	w.reply = &messages.Reply{Error: messages.Errorf(messages.Exhausted, "store value", "", "disk is full").Info()}
-	text := randomText(1, 10)
-	large := []messages.Large{{Reference: messages.ReferenceTo(text), Text: text}}
+	var large []messages.Large
+	for seed := range byte(2) {
+		text := randomText(seed, 10)
+		large = append(large, messages.Large{Reference: messages.ReferenceTo(text), Text: text})
+	}
 	if err := w.nodes["n0"].router.Bring(t.Context(), 1, true, large); !errors.Is(err, messages.Exhausted) {
 		t.Errorf("Bring returned %v, want the rejection", err)
 	}
 	w.reply = nil
-	if err := w.nodes["n0"].router.Bring(t.Context(), 1, true, large); err != nil {
-		t.Error(err)
+	before := len(w.bodies())
+	if err := w.nodes["n0"].router.Bring(t.Context(), 1, true, large); err != nil || len(w.bodies()) != before+len(large) {
+		t.Errorf("Bring stored %d of %d values: %v", len(w.bodies())-before, len(large), err)
 	}
 }
 

@@ -3,11 +3,13 @@ package raftstore_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -56,4 +58,34 @@ func TestStateHashCoversKeysAndValues(t *testing.T) {
 		}
 		hashes[hash] = command
 	}
+}
+
+// stalledLedger reports the index of the entry "put slow 1", and applies it only after release is closed.
+type stalledLedger struct {
+	ledger
+	reached chan uint64
+	release chan struct{}
+}
+
+func (l stalledLedger) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messages.Command) ([]messages.Result, error) {
+	if len(commands) == 1 && string(commands[0].Body) == "put slow 1" {
+		l.reached <- index
+		<-l.release
+	}
+	return l.ledger.ApplyEntry(tx, index, now, commands)
+}
+
+// A follower may have applied and served a committed entry that its leader is still applying.
+func TestReadIndexIncludesEntriesThatAreCommittedButNotApplied(t *testing.T) {
+	machine := stalledLedger{reached: make(chan uint64, 1), release: make(chan struct{})}
+	a := alone(t, func(n *node) { n.machine = machine })
+	a.must("put x 1")
+	var proposing sync.WaitGroup
+	proposing.Go(func() { a.group.Propose(t.Context(), command("put slow 1")) })
+	committed := <-machine.reached
+	if index, err := a.group.ReadIndex(patience(t)); err != nil || index < committed {
+		t.Errorf("ReadIndex = %d, %v; entry %d is committed", index, err, committed)
+	}
+	close(machine.release)
+	proposing.Wait()
 }

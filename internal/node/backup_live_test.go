@@ -93,6 +93,10 @@ func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 		if err := errors.Join(n.backup(t.Context(), after, piece), archive.AppendPiece(&log, piece.Bytes())); err != nil {
 			t.Fatal(err)
 		}
+		// Without these indexes, a restore would judge by clocks how far the groups are consistent.
+		if header, err := archive.ReadHeader(&piece.Buffer); err != nil || len(header.Whole) != groups || header.Whole[0] < next[0].Index {
+			t.Errorf("the piece is complete up to %v, want at least %v: %v", header.Whole, next, err)
+		}
 		after = next
 	}
 

@@ -50,7 +50,7 @@ func TestACopyComesFromAnotherNode(t *testing.T) {
 	}
 	var got []raftstore.Entry
 	take := func(e raftstore.Entry) error { got = append(got, e); return nil }
-	if err := c.entries(t.Context(), take); err != nil || len(got) != 2 || got[0].Digest != 9 || !got[0].Digested || string(got[0].Data) != "one" || got[1].Index != 9 {
+	if err := c.entries(t.Context(), take); err != nil || len(got) != 2 || got[0].Digest != 9 || !got[0].Digested || string(got[0].Data) != "one" || got[1].Index != 9 || got[1].Digested {
 		t.Errorf("entries %v, %v", got, err)
 	}
 	var state bytes.Buffer
