@@ -5,22 +5,24 @@ GO      ?= go
 export CGO_ENABLED = 0
 # Without paths in what is compiled, every clone finds in Go's cache what another one has built.
 export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath)
+# The compiler and linker take about a fifth less time when they collect garbage less often.
+COMPILE  = GOGC=400 $(GO)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(shell git describe --always --dirty 2>/dev/null || echo dev)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test lane-timed lane-untimed unit race race-build packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test check stages unit unit-build race packages python wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## bin/node, bin/flowcli and bin/sim
 	@mkdir -p bin
-	$(GO) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli ./cmd/sim
+	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli ./cmd/sim
 
 bin/node.wasm: $(shell git ls-files '*.go' go.mod go.sum) ## the node that bin/sim runs
-	$(GO) run ./sim/build -o $@
+	$(COMPILE) run ./sim/build -o $@
 
 bin/plants.wasm: $(shell git ls-files '*.go' go.mod go.sum) ## the same, with mistakes that can be planted
-	$(GO) run ./sim/build -tags plant -o $@
+	$(COMPILE) run ./sim/build -tags plant -o $@
 
 sim: ## the real nodes in a simulated world, with faults; in `make long` planted mistakes, too
 	@$(MAKE) --no-print-directory sim-worlds $(if $(SHORT),,sim-planted)
@@ -46,26 +48,23 @@ install: build ## into PREFIX/bin: flow-node, also as node where no other node i
 	ln -sf flowcli $(PREFIX)/bin/flow
 	ln -sf flowcli $(PREFIX)/bin/pyfi
 
-# Two lanes side by side. Tests with real processes and clocks have the CPUs when they want them; what only
-# computes, and has no deadline to miss, gets what these leave while they wait.
-TIMED   = ui-check python e2e ui-test unit race
-UNTIMED = lint-known race-build sim lint-new
+test: build packages ui-browser ## the product's tests
+	@$(MAKE) --no-print-directory -o build -j2 unit-build stages STAGES='python e2e ui-test unit'
+	@echo 'All tests passed. `make check` runs the linters, the race detector and the simulator.'
 
-test: build packages ui-browser ## all the tests, with the sizes that a change can wait for
-	@$(MAKE) --no-print-directory -j2 lane-timed lane-untimed
-	@test -z '$(SHORT)' || echo 'All passed. `make long` has the large sizes, more seeds and the long drills.'
+check: ## the linters, the race detector and the simulator, which are slow to compile
+	@$(MAKE) --no-print-directory stages STAGES='lint race sim'
 
-# A lane goes on after a stage has failed, so that one run names all that is wrong.
-lane = failed=; for stage in $(1); do began=$$(date +%s); \
-  if MAKEFLAGS= $(2) $(MAKE) --no-print-directory -o build GO='$(GO)' SHORT='$(SHORT)' $$stage; \
-  then echo "== $$stage: passed in $$(($$(date +%s) - began)) s"; else echo "== $$stage: FAILED"; failed="$$failed $$stage"; fi; \
-  done; test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
+# All stages run even if one fails, so that one run reports every failure.
+stages: build
+	@failed=; for stage in $(STAGES); do began=$$(date +%s); \
+	  if MAKEFLAGS= $(MAKE) --no-print-directory -o build GO='$(GO)' SHORT='$(SHORT)' $$stage; \
+	  then echo "== $$stage: passed in $$(($$(date +%s) - began)) s"; else echo "== $$stage: FAILED"; failed="$$failed $$stage"; fi; \
+	done; test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
 
-lane-timed:
-	@$(call lane,$(TIMED))
-
-lane-untimed:
-	@$(call lane,$(UNTIMED),nice -n 19)
+# The end-to-end tests mostly wait, so the unit tests compile meanwhile at a low priority.
+unit-build:
+	@nice -n 19 env $(COMPILE) list -test -deps -export ./... >/dev/null
 
 # A version manager's shim takes longer to start than Python itself, and the tests start thousands.
 ifneq ($(findstring /shims/,$(shell command -v python3)),)
@@ -78,31 +77,28 @@ SHORT = -short
 # Tests that wait for something leave their CPU to others: so four packages run at a time.
 TEST = $(GO) test -p 4 -vet=off -ldflags='-s -w'
 
-long: ## all the tests, with every size, seed and drill: before a release
-	$(MAKE) test SHORT=
+long: ## `make test` and `make check` with every size, seed and drill; run it before a release
+	$(MAKE) test check SHORT=
 
-# What runs under the race detector need not run twice.
+unit: ## the unit tests of every package
+	$(TEST) $(SHORT) -timeout 30m ./...
+
 RACED = actors internal/api client cluster raftstore internal/worker
 HAS_CC = $(shell command -v $$($(GO) env CC) 2>/dev/null)
-
-unit: ## unit tests of every package; those with goroutines run in `make race`, where there is a C compiler
-	$(TEST) $(SHORT) -timeout 30m $(if $(HAS_CC),$$($(GO) list ./... | grep -v $(RACED:%=-e elasticcode/flow/%)),./...)
 
 # A SIGSEGV within the race detector, in a bubble of synctest, is the toolchain's (golang/go issue 78156), and rare.
 # Watchdogs of workers are the tests' own program: a second at the end of each would be taken for a worker that hangs.
 race: ## the packages with goroutines, under the race detector (which needs a C compiler)
-	@$(if $(HAS_CC),set -x; GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(TEST) -race -short $(RACED:%=./%/...),echo 'race: SKIPPED, there is no C compiler')
+	@$(if $(HAS_CC),set -x; export CGO_ENABLED=1; $(COMPILE) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null && GORACE=atexit_sleep_ms=0 $(TEST) -race -short $(RACED:%=./%/...),echo 'race: SKIPPED, there is no C compiler')
 
-race-build:
-	@$(if $(HAS_CC),CGO_ENABLED=1 $(GO) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null)
-
-packages: ## what faults of disks and networks, and sinks need: strace, nft, ip, servers (Debian, as root); what is missing is named as SKIPPED
-	@for c in strace nft ip nsenter redis-server; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
+packages: ## as root on Debian, install the programs that some tests need; without them, those tests report SKIPPED
+	@for c in strace nft ip nsenter redis-server nginx pgbouncer; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
 	ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing="$$missing postgres"; \
-	if [ -z "$$missing" ] || [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then exit 0; fi; \
-	echo "installing strace, nftables, iproute2, util-linux, redis-server and postgresql, for:$$missing"; \
-	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql >/dev/null; } || \
-		echo 'packages: they cannot be installed; what needs them is SKIPPED'
+	if [ -z "$$missing" ]; then exit 0; fi; \
+	if [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then echo "packages: tests that need these programs are SKIPPED:$$missing"; exit 0; fi; \
+	echo "installing the packages for:$$missing"; \
+	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql nginx-light pgbouncer >/dev/null; } || \
+		echo "packages: the installation failed; tests that need these programs are SKIPPED:$$missing"
 
 # Most of these tests wait for nodes more than they compute, so that two halves run at a time.
 e2e: build packages ## end to end, on real processes
@@ -132,22 +128,21 @@ lint-known: check-generated lint-python
 	$(GO) vet ./...
 	$(GO) mod tidy -diff
 
-# Building it takes minutes once; Go keeps what it has compiled.
+# The linters' versions are fixed, so that a new rule cannot break the build.
 bin/lint-go/golangci-lint: Makefile
-	@GOBIN=$(CURDIR)/$(@D) GOFLAGS=-trimpath $(GO) install -ldflags='-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 >/dev/null 2>&1 && touch $@ || rm -f $@
+	GOBIN=$(CURDIR)/$(@D) GOFLAGS=-trimpath $(COMPILE) install -ldflags='-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 && touch $@
 
+# Only code that is newer than the first release is linted. Git must detect every rename since then.
 lint-new: bin/lint-go/golangci-lint
-	@if [ ! -x $< ]; then echo 'lint-new: SKIPPED, golangci-lint cannot be installed'; \
-	elif ! git cat-file -e ceac4a4^{commit} 2>/dev/null; then echo 'lint-new: SKIPPED, this clone does not have the release that new code is compared with'; \
-	else GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=10000 $< run --timeout 30m ./...; fi
+	@git cat-file -e ceac4a4^{commit} || { echo 'lint-new needs the full history: run git fetch --unshallow'; exit 1; }
+	GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=10000 $< run --timeout 30m ./...
+	cd tools && ../$< run --timeout 30m ./...
 
-# The tools' versions are fixed, so that a new rule fails nobody's build.
 bin/lint/bin/mypy: Makefile
-	@{ python3 -m venv bin/lint && bin/lint/bin/pip install -q --disable-pip-version-check ruff==0.17.8 mypy==2.5.0 typing_extensions; } >/dev/null 2>&1 && touch $@ || rm -rf bin/lint
+	python3 -m venv bin/lint && bin/lint/bin/pip install -q --disable-pip-version-check ruff==0.17.8 mypy==2.5.0 typing_extensions && touch $@
 
 lint-python: bin/lint/bin/mypy
-	@if [ -x bin/lint/bin/mypy ]; then cd sdk/python && ../../bin/lint/bin/ruff check -q . && ../../bin/lint/bin/ruff format -q --check . && ../../bin/lint/bin/mypy; \
-	else echo 'lint-python: SKIPPED, ruff and mypy cannot be installed'; fi
+	cd sdk/python && ../../bin/lint/bin/ruff check -q . && ../../bin/lint/bin/ruff format -q --check . && ../../bin/lint/bin/mypy
 
 generate: ## make the Go code of messages/*.proto again, and the web UI's types
 	cd tools && $(GO) run ./genproto
