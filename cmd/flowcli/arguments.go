@@ -139,7 +139,7 @@ func (c *cli) takesCall(cmd *cobra.Command, run func(cmd *cobra.Command, id stri
 			if err != nil {
 				return err
 			}
-			id = messages.NewCallID(id, messages.GroupID(found.Object.GetSocket().GetPartition()), 0).String()
+			id, _ = callOfKey(cmd.Context(), net, found.Object, id) // the command reports a missing call
 		}
 		typed := id
 		id, err := c.callMeant(cmd, typed)

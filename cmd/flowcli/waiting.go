@@ -86,8 +86,10 @@ func (w *waiting) look(ctx context.Context, patience time.Duration) {
 		if err != nil {
 			return
 		}
-		partition := messages.GroupID(socket.Object.GetSocket().GetPartition())
-		w.id = messages.NewCallID(w.request.Id, partition, 0).String()
+		if id, call := callOfKey(ctx, w.net, socket.Object, w.request.Id); call != nil {
+			w.id, w.seen = id, call
+		}
+		return
 	}
 	if call, err := w.net.GetCall(ctx, w.id, false); err == nil {
 		w.seen = call

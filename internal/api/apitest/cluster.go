@@ -30,7 +30,12 @@ func (w *world) Propose(ctx context.Context, to messages.GroupID, m proto.Messag
 	}
 	w.Mu.Lock()
 	w.Proposed = append(w.Proposed, m)
+	stalled := w.Stalled
 	w.Mu.Unlock()
+	if stalled {
+		<-ctx.Done()
+		return nil, nil, ctx.Err()
+	}
 	reply, index := w.Change(to, m)
 	return reply, &messages.Position{Group: uint32(to), Index: index}, nil
 }

@@ -29,6 +29,7 @@ type world struct {
 	Waiting    map[messages.CallID][]chan *messages.Call
 	Undecided  bool // nothing that the meta group sends arrives
 	Leaderless bool // no group answers
+	Stalled    bool // proposals get no response, but reads do
 	Proposed   []proto.Message
 	Reads      int // of model views
 	Polls      chan *messages.PollResponse

@@ -238,10 +238,16 @@ func (s *Service) Stored(ctx context.Context, query *messages.CallQuery, after *
 // Reached gives the state of a call whose end did not come within a limit, or
 // unknown if there is none to be read.
 func (s *Service) Reached(ctx context.Context, op string, id messages.CallID, unknown error) (*messages.CallInfo, error) {
+	return s.ReachedAt(ctx, op, id, "", unknown)
+}
+
+// ReachedAt is like Reached for a call that was sent to the socket with a name. It returns unknown if
+// the ID belongs to a call of another socket, which got the same key first.
+func (s *Service) ReachedAt(ctx context.Context, op string, id messages.CallID, socket string, unknown error) (*messages.CallInfo, error) {
 	bounded, cancel := context.WithTimeout(ctx, stateLimit)
 	defer cancel()
 	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, nil)
-	if errors.Is(err, messages.NotFound) || err != nil && rpc.TimedOut(ctx, bounded) {
+	if errors.Is(err, messages.NotFound) || err != nil && rpc.TimedOut(ctx, bounded) || err == nil && socket != "" && info.Socket != socket {
 		return nil, unknown
 	}
 	if refusal := s.AllowRepeated(ctx, id); refusal != nil { // it may have waited for another's call with its key

@@ -28,7 +28,11 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	if m.Key != "" {
-		response, err := s.findByKey(bounded, m.Key)
+		owner, err := rpc.Owner("", request.Header())
+		if err != nil {
+			return nil, err
+		}
+		response, err := s.findByKey(bounded, m.Key, owner)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 	}
 	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: m.States, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})

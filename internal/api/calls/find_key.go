@@ -8,8 +8,9 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// findByKey needs no search: in each partition a key stands for one id.
-func (s *Service) findByKey(ctx context.Context, key string) (*messages.FindCallsResponse, error) {
+// findByKey needs no search: in each partition a key stands for one id and its alternates. Of the
+// workflows under alternates, it finds only those of owner.
+func (s *Service) findByKey(ctx context.Context, key, owner string) (*messages.FindCallsResponse, error) {
 	sight, err := s.guard.Sight(ctx)
 	if err != nil {
 		return nil, err
@@ -29,8 +30,18 @@ func (s *Service) findByKey(ctx context.Context, key string) (*messages.FindCall
 		if err != nil && !errors.Is(err, messages.NotFound) && !errors.Is(err, messages.Gone) {
 			return nil, err
 		}
-		if call := response.GetCall(); call != nil && guard.InSight(sight, call) {
-			found.Calls = append(found.Calls, withoutLog(Info(call)))
+		calls := []*messages.Call{response.GetCall()}
+		if s.cluster.Level() >= messages.LevelKeyScopes {
+			alternates := &messages.QueryRequest_Key{Key: &messages.KeyQuery{Id: query.Id, Owner: owner}}
+			if response, err = s.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(group), Index: index, Query: alternates}); err != nil {
+				return nil, err
+			}
+			calls = append(calls, response.GetPage().GetCalls()...)
+		}
+		for _, call := range calls {
+			if call != nil && guard.InSight(sight, call) {
+				found.Calls = append(found.Calls, withoutLog(Info(call)))
+			}
 		}
 	}
 	return found, nil

@@ -99,7 +99,7 @@ func (s *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 
 // run sends a group, and answers each call of it as it ends; of those it holds
 // nothing any more. One whose socket its partition does not know goes by itself:
-// what this node read of it may be old.
+// what this node read of it may be old. So does one whose key is in use, perhaps by another socket.
 func (in *incoming) run(ctx context.Context, from *admission.Client, g *group, byItself func(*messages.StreamRequest)) {
 	var fetching sync.WaitGroup
 	defer fetching.Wait()
@@ -108,7 +108,7 @@ func (in *incoming) run(ctx context.Context, from *admission.Client, g *group, b
 		g.requests[i], g.enqueues[i] = nil, nil
 		in.running.Leave()
 		switch {
-		case errors.Is(err, messages.NotFound):
+		case errors.Is(err, messages.NotFound), errors.Is(err, messages.Conflict):
 			byItself(m)
 		case err != nil:
 			in.fail(ctx, m.Tag, rpc.Annotate(ctx, err, "run", "socket "+m.Run.Socket))

@@ -136,6 +136,7 @@ func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.Run
 	var (
 		answer *messages.CallResponse
 		sent   messages.CallID
+		socket string
 	)
 	err = t.toSocket(wait, op, m.Socket, func(to *target.Socket) error {
 		e, err := target.Enqueue(op, to, m, key, owner)
@@ -143,10 +144,10 @@ func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.Run
 			return err
 		}
 		e.Trace, e.Parent = rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
-		sent = messages.CallIDFrom(e.Id)
 		s := newSending(t.cluster, e)
 		return whileFull(wait, m.WaitFull, func() error {
 			answer, err = t.callAt(wait, to, s)
+			sent, socket = messages.CallIDFrom(e.Id), to.Name
 			return err
 		})
 	})
@@ -162,7 +163,7 @@ func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.Run
 		return info, nil
 	}
 	if rpc.TimedOut(ctx, wait) && !sent.IsZero() && !errors.Is(err, messages.Exhausted) {
-		return t.Calls.Reached(ctx, op, sent, messages.Errorf(messages.Deadline, op, "call "+sent.String(), "it was not known to be accepted within %v", limit).
+		return t.Calls.ReachedAt(ctx, op, sent, socket, messages.Errorf(messages.Deadline, op, "call "+sent.String(), "it was not known to be accepted within %v", limit).
 			WithHint("it is safe to send it again with the same key"))
 	}
 	return nil, rpc.Annotate(ctx, err, op, "socket "+m.Socket)
@@ -172,7 +173,11 @@ func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.Run
 // arguments, which is accepted: they need not be held for as long as it runs.
 func (t *Service) callAt(ctx context.Context, to *target.Socket, s *sending) (*messages.CallResponse, error) {
 	if !s.large() {
-		return t.cluster.Call(ctx, s.enqueue)
+		answer, err := t.cluster.Call(ctx, s.enqueue)
+		if followRedirect(s.enqueue, err) {
+			return t.cluster.Call(ctx, s.enqueue)
+		}
+		return answer, err
 	}
 	enqueued, position, err := t.accept(ctx, to.Partition, s)
 	return &messages.CallResponse{Index: position.GetIndex(), Duplicate: enqueued.GetDuplicate()}, err
@@ -228,9 +233,12 @@ func (t *Service) accept(ctx context.Context, group messages.GroupID, s *sending
 	return enqueued, position, err
 }
 
-// propose puts an enqueue into its partition's log.
+// propose puts an enqueue into its partition's log. It may change the ID in m: see followRedirect.
 func (t *Service) propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Enqueued, *messages.Position, error) {
 	reply, position, err := t.cluster.Propose(ctx, group, m)
+	if followRedirect(m, rpc.Refusal(reply, err)) {
+		reply, position, err = t.cluster.Propose(ctx, group, m)
+	}
 	if err := rpc.Refusal(reply, err); err != nil {
 		return nil, nil, err
 	}

@@ -28,7 +28,8 @@ func EnqueueBatch(ctx *apply.Context, e *messages.EnqueueBatch) (*messages.Reply
 	if refusal != nil {
 		return nil, refusal
 	}
-	if reply, refusal, known := answerRepeatedBatch(ctx, first, e); known {
+	repeated := func() (*messages.Reply, *messages.Error, bool) { return answerRepeatedBatch(ctx, first, e) }
+	if reply, refusal, known := answerInScope(ctx, first, messages.ScopeOf(e.Socket, e.Owner), repeated); known {
 		return reply, refusal
 	}
 	total, refs := uint64(0), []messages.Reference(nil)

@@ -20,7 +20,11 @@ func answerKnownArrival(ctx *apply.Context, a *messages.Arrival, content []byte)
 
 // AnswerRepeated answers a key that is known: of a call, of what a gate was given, or
 // of a call that was dropped.
-func AnswerRepeated(ctx *apply.Context, id messages.CallID, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
+func AnswerRepeated(ctx *apply.Context, id messages.CallID, scope messages.KeyScope, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
+	return answerInScope(ctx, id, scope, func() (*messages.Reply, *messages.Error, bool) { return answerKnownID(ctx, id, content) })
+}
+
+func answerKnownID(ctx *apply.Context, id messages.CallID, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
 	if ctx.IsNew(id) {
 		return nil, nil, false
 	}

@@ -66,7 +66,7 @@ func Admit(ctx *apply.Context, e *messages.Enqueue) (*socket.Socket, messages.Ca
 	if ctx.Coalesced.Has(id) {
 		ctx.FlushCoalesced()
 	}
-	if reply, refusal, known := AnswerRepeated(ctx, id, e.Content); known {
+	if reply, refusal, known := AnswerRepeated(ctx, id, messages.ScopeOf(e.Socket, e.Owner), e.Content); known {
 		return nil, id, reply, refusal
 	}
 	k, refusal := openSocket(ctx, id, e.Socket, e.Arguments)

@@ -28,7 +28,7 @@ func Publish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *message
 	if refusal != nil {
 		return nil, refusal
 	}
-	if reply, refusal, known := calls.AnswerRepeated(ctx, id, m.Content); known {
+	if reply, refusal, known := calls.AnswerRepeated(ctx, id, messages.ScopeOf(m.Queue, m.Owner), m.Content); known {
 		if place, ok := call.Find(ctx.Tx, id); ok && refusal == nil {
 			reply.GetEnqueued().Published = call.Result(ctx.Tx, call.At(ctx.Tx, place))
 		}

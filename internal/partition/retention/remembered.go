@@ -18,11 +18,14 @@ func Remembered(ctx *apply.Context, first messages.CallID, count int) (call.Drop
 
 // remember keeps the ids of what was dropped until the time in which they may
 // be sent again is over.
-func remember(ctx *apply.Context, d call.Dropped) {
+func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope) {
 	until := d.Ended + apply.Remembered.Microseconds()
 	if until <= ctx.Now {
 		ctx.Partition.Forgot(d.First, d.Ended)
 		return
+	}
+	if ctx.Partition.Level >= messages.LevelKeyScopes {
+		d.Scope = scope
 	}
 	dedup.Keep(ctx.Tx, d, until)
 	ctx.Partition.Remembered++

@@ -267,11 +267,13 @@ func dropCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, block *cal
 		}
 	}
 	values.DropNames(ctx, values.ReferencesOf(ctx, rec))
+	owner := ""
 	if k.Stage == socket.Workflow {
+		owner = call.At(ctx.Tx, call.Place{Seq: rec.Seq}).Owner // rec has only the fields that dropping needs
 		workflow.Forget(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq)
 	}
 	if forgotten, whole := call.Drop(ctx.Tx, rec, block); whole {
-		remember(ctx, forgotten)
+		remember(ctx, forgotten, messages.ScopeOf(k.ID, owner))
 	}
 }
 

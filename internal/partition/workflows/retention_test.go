@@ -92,3 +92,20 @@ func TestARerunDoesNotRepeatAMemberThatRetentionDropped(t *testing.T) {
 		t.Errorf("a rerun from the map started %v, want its one step", started)
 	}
 }
+
+func TestADroppedWorkflowKeepsItsKeyForItsOwner(t *testing.T) {
+	w := WorldAt(t, messages.LevelKeyScopes)
+	keepWorkflows(w, &messages.Retention{Age: 1})
+	m := WorkflowOf(t, "run", `"emit_one"`, "1")
+	w.Play(Starts(w.Do(m)))
+	w.Later(Second)
+	w.Ticks()
+	w.Gone("run")
+	m.Call.Content = []byte("other")
+	for owner, want := range map[string]messages.CallID{"ada": ID("run"), "bob": ID("run").Alternate(messages.ScopeOf(messages.WorkflowSocket, "bob"))} {
+		m.Call.Owner = owner
+		if refusal := w.Refuse(messages.Conflict, "other content", m); refusal.Subject != want.String() {
+			t.Errorf("the conflict of %s names %s, want %s", owner, refusal.Subject, want)
+		}
+	}
+}

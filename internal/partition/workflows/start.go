@@ -32,7 +32,7 @@ func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *mes
 	if refusal != nil {
 		return nil, refusal
 	}
-	if reply, refusal, known := calls.AnswerRepeated(ctx, id, c.Content); known {
+	if reply, refusal, known := calls.AnswerRepeated(ctx, id, messages.ScopeOf(messages.WorkflowSocket, c.Owner), c.Content); known {
 		return reply, refusal
 	}
 	if m, refusal = unpacked(ctx, m); refusal != nil {

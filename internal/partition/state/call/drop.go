@@ -29,7 +29,8 @@ type Dropped struct {
 	Count   uint32
 	State   messages.CallState // of the one that was dropped last
 	Content []byte
-	Ended   int64 // microseconds: when the latest of them ended
+	Ended   int64             // microseconds: when the latest of them ended
+	Scope   messages.KeyScope // 0 if they were dropped before LevelKeyScopes
 }
 
 // Dropping is the block out of which calls are being dropped one after the
@@ -58,7 +59,11 @@ func Drop(tx kv.Tx, r *Record, of *Dropping) (forgotten Dropped, whole bool) {
 	}
 	tx.Delete(key(records, r.Seq))
 	tx.Delete(idKey(r.ID()))
-	return Dropped{r.ID(), 1, r.State, r.Content, r.Finished}, true
+	return droppedAlone(r), true
+}
+
+func droppedAlone(r *Record) Dropped {
+	return Dropped{First: r.ID(), Count: 1, State: r.State, Content: r.Content, Ended: r.Finished}
 }
 
 // has says whether a part of a call can be there: a deletion of what is not
@@ -80,9 +85,9 @@ func (d *Dropping) drop(tx kv.Tx, r *Record) (Dropped, bool) {
 	}
 	d.calls, d.ended = d.calls+1, max(d.ended, r.Finished)
 	last := d.calls == d.Range().Len()
-	whole := Dropped{messages.CallIDFrom(d.common.Id), uint32(d.calls), r.State, d.common.Content, d.ended}
+	whole := Dropped{First: messages.CallIDFrom(d.common.Id), Count: uint32(d.calls), State: r.State, Content: d.common.Content, Ended: d.ended}
 	if d.row != nil { // its ids are forgotten one by one
-		whole = Dropped{r.ID(), 1, r.State, r.Content, r.Finished}
+		whole = droppedAlone(r)
 	}
 	if d.row != nil && !d.made.has(whole.First) || d.row == nil && last {
 		tx.Delete(idKey(whole.First))

@@ -13,12 +13,14 @@ import (
 
 // Keys:
 //
-//	R/i/ id(16)            count, state, content: the calls from id on
+//	R/i/ id(16)            count, state, scope(8) if the state has the bit scoped, content: the calls from id on
 //	R/o/ until(8) id(16)   empty: until when it is remembered
 const (
 	ids   = "R/i/"
 	order = "R/o/"
 )
+
+const scoped = 0x80
 
 func idKey(id messages.CallID) []byte {
 	return append(append(make([]byte, 0, len(ids)+len(id)), ids...), id[:]...)
@@ -30,7 +32,12 @@ func orderKey(until int64, id messages.CallID) []byte {
 
 // Keep remembers calls until a time, microseconds.
 func Keep(tx kv.Tx, d call.Dropped, until int64) {
-	value := append(binary.AppendUvarint(nil, uint64(d.Count)), byte(d.State))
+	value := binary.AppendUvarint(nil, uint64(d.Count))
+	if d.Scope == 0 {
+		value = append(value, byte(d.State))
+	} else {
+		value = binary.BigEndian.AppendUint64(append(value, byte(d.State)|scoped), uint64(d.Scope))
+	}
 	tx.Set(idKey(d.First), append(value, d.Content...))
 	tx.Set(orderKey(until, d.First), []byte{})
 }
@@ -60,7 +67,13 @@ func FindAny(view kv.View, first messages.CallID, count int) (call.Dropped, bool
 
 func read(first messages.CallID, value []byte) call.Dropped {
 	r := codec.Reader{What: "what is remembered of a call", Rest: value}
-	return call.Dropped{First: first, Count: uint32(r.Uint()), State: messages.CallState(r.Bytes(1)[0]), Content: r.Rest}
+	d := call.Dropped{First: first, Count: uint32(r.Uint())}
+	state := r.Bytes(1)[0]
+	if state&scoped != 0 {
+		d.Scope = messages.KeyScope(r.Uint64())
+	}
+	d.State, d.Content = messages.CallState(state&^scoped), r.Rest
+	return d
 }
 
 // Forget forgets up to limit ids whose time is over, and tells of each. It gives how
