@@ -1,10 +1,12 @@
 package flow_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -20,23 +22,60 @@ func documents(t *testing.T) []string {
 }
 
 var (
-	link = regexp.MustCompile(`\]\(([^)#\s]+)[^)]*\)`)
-	code = regexp.MustCompile("(?ms)^```.*?^```$") // where Go's Get[int](ctx) is no link
+	link        = regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)\s]+))?[^)]*\)`)
+	code        = regexp.MustCompile("(?ms)^ *```.*?^ *```$") // where Go's Get[int](ctx) is no link
+	heading     = regexp.MustCompile(`(?m)^#{1,6} +(.+?) *$`)
+	linkTarget  = regexp.MustCompile(`\]\([^)]*\)`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
-// TestLinksLeadSomewhere: each link from page to page, or to a folder.
+// prose returns a page without its code blocks.
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return code.ReplaceAllString(string(text), "")
+}
+
+// anchors returns the anchors that GitHub creates for the headings of a text.
+func anchors(text string) (all []string) {
+	seen := map[string]int{}
+	for _, found := range heading.FindAllStringSubmatch(text, -1) {
+		title := punctuation.ReplaceAllString(linkTarget.ReplaceAllString(found[1], ""), "")
+		anchor := strings.ReplaceAll(strings.ToLower(title), " ", "-")
+		if seen[anchor]++; seen[anchor] > 1 {
+			anchor = fmt.Sprintf("%s-%d", anchor, seen[anchor]-1)
+		}
+		all = append(all, anchor)
+	}
+	return all
+}
+
+func TestAnchorsFollowHeadings(t *testing.T) {
+	got := anchors("# Start, stop\n## `node_id` and [TLS](tls.md)\ntext # not one\n## Start, stop\n")
+	if want := []string{"start-stop", "node_id-and-tls", "start-stop-1"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestLinksLeadSomewhere checks each link to a page, a section or a folder.
 func TestLinksLeadSomewhere(t *testing.T) {
 	for _, page := range documents(t) {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, found := range link.FindAllStringSubmatch(code.ReplaceAllString(string(text), ""), -1) {
-			if strings.Contains(found[1], "://") {
+		for _, found := range link.FindAllStringSubmatch(prose(t, page), -1) {
+			file, anchor := found[1], found[2]
+			if strings.Contains(file, "://") {
 				continue
 			}
-			if _, err := os.Stat(filepath.Join(filepath.Dir(page), found[1])); err != nil {
-				t.Errorf("%s links to %s, which is not there", page, found[1])
+			target := page
+			if file != "" {
+				target = filepath.Join(filepath.Dir(page), file)
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s, which is not there", page, file)
+			} else if anchor != "" && filepath.Ext(target) == ".md" && !slices.Contains(anchors(prose(t, target)), anchor) {
+				t.Errorf("%s links to %s#%s, but that page has no such heading", page, file, anchor)
 			}
 		}
 	}
