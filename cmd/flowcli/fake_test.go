@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -549,9 +550,14 @@ func (f *fake) ListCalls(_ context.Context, r *connect.Request[messages.ListCall
 		slices.Reverse(chosen)
 	}
 	total := len(chosen)
-	chosen = chosen[min(total, int((max(r.Msg.Page, 1)-1)*r.Msg.Rows)):]
+	from, _ := strconv.Atoi(r.Msg.PageToken)
+	from = min(total, from+int((max(r.Msg.Page, 1)-1)*r.Msg.Rows))
+	chosen = chosen[from:]
 	chosen = chosen[:min(len(chosen), int(r.Msg.Rows))]
 	response := &messages.ListCallsResponse{Calls: chosen, Total: int64(total), AtGates: f.atGates}
+	if next := from + len(chosen); len(chosen) > 0 && next < total {
+		response.NextPageToken = strconv.Itoa(next)
+	}
 	if r.Msg.Unfinished && len(f.onWay) > 0 {
 		response.UnderWay = int64(len(f.onWay))
 		f.calls, f.onWay = append(f.calls, f.onWay[0]), f.onWay[1:]

@@ -111,6 +111,9 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 		if err := withArguments(ctx, net, found.Calls); err != nil {
 			return err
 		}
+		if f.workflows && found.Total > int64(f.page)*int64(f.rows) {
+			defer c.more(f.page, maxResultRows)
+		}
 		return c.writeList(callDocuments(found.Calls), callsDocument(found, f))
 	case f.id == show:
 		return c.printIDs(found, f)
@@ -154,7 +157,7 @@ func (c *cli) findCalls(ctx context.Context, net *client.Client, f *callsFlags) 
 		return c.found(ctx, net, request, f.rows, f.page)
 	}
 	if f.workflows {
-		found, all, err := c.someWorkflows(ctx, net, request.ListCallsRequest, f, func(call *messages.CallInfo) bool { return isMember(call) || f.hasOtherName(call) })
+		found, all, err := c.someWorkflows(ctx, net, request.ListCallsRequest, f)
 		f.atLeast = !all
 		return found, err
 	}

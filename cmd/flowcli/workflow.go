@@ -245,8 +245,12 @@ func treeHint(text []byte) string {
 func newWorkflowLs(c *cli) *cobra.Command {
 	f := &callsFlags{page: 1, workflows: true}
 	cmd := &cobra.Command{
-		Use:     "ls [NAME]",
-		Short:   "List workflows, or the runs of one name, newest first",
+		Use:   "ls [NAME]",
+		Short: "List workflows, or the runs of one name, newest first",
+		Long: `List workflows, or the runs of one name, newest first.
+
+--waiting, -i, -o jsonl and --csv list all workflows, unless --page or --rows is given.
+Otherwise a table, JSON and YAML show one page, and say if there are more.`,
 		Example: "flowcli workflow ls\nflowcli workflow ls nightly --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
 		Args:    atMostOne,
 	}
@@ -261,10 +265,8 @@ func newWorkflowLs(c *cli) *cobra.Command {
 		if *saved {
 			return c.listSaved(cmd.Context())
 		}
-		if *waiting {
-			return c.listAwaiting(cmd.Context(), f)
-		}
-		return c.listCalls(cmd.Context(), f)
+		f.whole = !cmd.Flag("page").Changed && !cmd.Flag("rows").Changed
+		return c.listWorkflows(cmd.Context(), f, *waiting)
 	}
 	flags.StringVar(&f.id, "id", "", "only the workflow with this ID; alone: print only the IDs")
 	argv.Optional(flags, "id", show)

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"math"
 	"strconv"
 	"strings"
 
@@ -166,7 +167,7 @@ func (c *cli) listSaved(ctx context.Context) error {
 	}
 	var rows [][]string
 	list := []any{}
-	_, err = everyObject(ctx, net, &messages.ListRequest{Kind: messages.Kind_KIND_PROCESSOR}, maxListed, func(o *messages.Object) {
+	_, err = everyObject(ctx, net, &messages.ListRequest{Kind: messages.Kind_KIND_PROCESSOR}, math.MaxInt, func(o *messages.Object) {
 		saved := savedIn(o)
 		if saved == nil {
 			return

@@ -110,6 +110,9 @@ func (c *cli) showQuestions(ctx context.Context, net *client.Client, call *messa
 		}
 		fmt.Fprintf(c.out, "%s asks about: %s\n", tree.Place(e.Path), text)
 	}
+	if more := len(events) - mostEvents; more > 0 {
+		fmt.Fprintf(c.out, "… and %s (--path shows what one asks about)\n", counted(int64(more), "more event"))
+	}
 }
 
 // checkWorkflow has the network check a workflow, and shows what would run.

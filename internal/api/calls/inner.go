@@ -31,7 +31,7 @@ func Several(op, subject string, meant []InnerEvent, named string) error {
 		WithHint("say which one: --path of flowcli, path of the API")
 }
 
-// InnerEvents gives those of a call, of the first page of waiting workflows in its run that a sight shows; nil: all.
+// InnerEvents gives those of a call, of the waiting workflows in its run that a sight shows; nil: all.
 func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
 		return nil, nil
@@ -41,9 +41,13 @@ func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sigh
 		return nil, err
 	}
 	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Tracking: call.Tracking, Awaiting: true, Ascend: true, Sight: sight}
-	waiting, err := newMerge(s.cluster, query, groups, nil, nil).take(ctx, messages.MaxPageRows, false)
-	if err != nil {
-		return nil, err
+	var waiting []*messages.Call
+	for pages, more := newMerge(s.cluster, query, groups, nil, nil), true; more; more = pages.more() {
+		page, err := pages.take(ctx, messages.MaxPageRows, false)
+		if err != nil {
+			return nil, err
+		}
+		waiting = append(waiting, page...)
 	}
 	known := map[string]*messages.CallInfo{}
 	for _, found := range waiting {

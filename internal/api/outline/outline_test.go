@@ -196,3 +196,11 @@ func TestAnAnswerCountsForOneEvent(t *testing.T) {
 	r.ToCome = nil
 	shows(t, r, read(t, `{"pipeline": [{"map": "a"}, {"event": "ok"}, "b"]}`), "1", "\n└ 1     event ok  answered by ada")
 }
+
+func TestStepsAreNotCutSilently(t *testing.T) {
+	r := runOf([]*messages.CallInfo{{Id: "1", Flowparent: "w", Path: "0", State: "finished"}})
+	r.CutAt = 1
+	if steps, err := r.Steps(""); err == nil {
+		t.Errorf("got %v, want an error", steps)
+	}
+}

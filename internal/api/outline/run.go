@@ -185,12 +185,16 @@ func (r *Run) AskProgress(ask func(id string) *messages.Progress) {
 }
 
 // Steps lists the calls at a path and below it, the oldest first, with those of workflows that
-// functions answered with there.
-func (r *Run) Steps(path string) (steps []*messages.PartInfo) {
+// functions answered with there. It fails if the run was too large to read.
+func (r *Run) Steps(path string) (steps []*messages.PartInfo, err error) {
+	if r.CutAt > 0 {
+		return nil, messages.Errorf(messages.Invalid, "list steps of", "workflow "+r.call.Id, "its run has too many calls (limit %d)", r.CutAt).
+			WithHint("list them with: flowcli ls calls -t %s -o jsonl", r.call.Tracking)
+	}
 	for _, s := range r.all {
 		if path == "" || path == tree.Root || strings.HasPrefix(s.whole+".", path+".") && (s.whole != s.path || r.byPath[s.path] == s || !s.workflow) {
 			steps = append(steps, &messages.PartInfo{Path: s.whole, Socket: s.socket, State: s.state, Call: s.id})
 		}
 	}
-	return steps
+	return steps, nil
 }

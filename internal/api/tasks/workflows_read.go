@@ -100,7 +100,9 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` has the paths", m.Id)
 	}
 	if m.Steps {
-		info.Steps = run.Steps(m.Path)
+		if info.Steps, err = run.Steps(m.Path); err != nil {
+			return nil, err
+		}
 	} else {
 		call.Arguments, call.Result = nil, nil // they may be megabytes, and watchers ask again and again
 	}
