@@ -135,7 +135,7 @@ func pointTo(link, target string) error {
 func (n nodeInstall) announce() {
 	manager := n.project.manager
 	if !manager.locked {
-		n.progress("there is no lock file: " + manager.name + " installs the latest versions that package.json allows")
+		n.progress("the project has no lock file: " + manager.name + " installs the latest versions that package.json allows")
 	}
 	n.progress("installing packages with " + manager.name + " for Node.js " + n.node.Version)
 }
@@ -165,6 +165,9 @@ func (n nodeInstall) inCopy(ctx context.Context) (string, error) {
 func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
 	if n.project == nil {
 		return n.copyCheckout(ctx, b)
+	}
+	if n.project.staleLock != nil {
+		return n.project.staleLock
 	}
 	manager := n.project.manager
 	b.variables = manager.variables()

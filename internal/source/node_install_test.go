@@ -126,7 +126,7 @@ func TestPlainPackageIsLockedAndSharedBetweenCommits(t *testing.T) {
 	}
 }
 
-// fakeManager stands in for pnpm and Yarn. It records how it was called.
+// fakeManager replaces pnpm and Yarn. It records how it was called.
 const fakeManager = `#!/usr/bin/env node
 const { name, version } = require('./package.json');
 const args = process.argv.slice(2).filter((arg) => !arg.startsWith('/'));
@@ -229,6 +229,24 @@ func TestInstallFromAFaultyRegistry(t *testing.T) {
 		return true
 	})
 	if _, got := prepareAndCall(t, s, p); got != "whole" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestYarnLockMustCoverWorkspaceMembers(t *testing.T) {
+	t.Parallel()
+	registry, s := newRegistry(t)
+	registry.publish(t, "yarn", "1.22.0", `"bin":{"yarn":"index.js"},`, fakeManager)
+	r := newRepository(t, map[string]string{
+		"package.json":     `{"workspaces":["app"]}`,
+		"app/package.json": `{"dependencies":{"@a/thing":"^1.5.0","other":"1"},"devDependencies":{"other":"^1.1"}}`,
+		"yarn.lock":        "\"@a/thing@^1.0.0\":\n  version \"1.0.0\"\n",
+		"app/jobs.js":      "exports.f = () => require('../call.json')",
+	})
+	_, err := s.Prepare(t.Context(), r.processor("jobs"), nil)
+	refused(t, err, messages.Invalid, "app/package.json requires", "which is not in yarn.lock")
+	r.commit("lock", map[string]string{"yarn.lock": "\"@a/thing@^1.0.0\", \"@a/thing@^1.5.0\":\r\n  version \"1.9.0\"\r\nother@1:\r\n"})
+	if _, got := prepareAndCall(t, s, r.processor("jobs")); got != "yarn 1.22.0 yes - install --production=false --non-interactive --no-progress --frozen-lockfile" {
 		t.Errorf("got %s", got)
 	}
 }

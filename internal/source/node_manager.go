@@ -175,3 +175,30 @@ func (m packageManager) variables() []string {
 	}
 	return variables
 }
+
+// checkYarnLock returns an error if a dependency of a workspace member is missing from a lock file of Yarn 1.
+// Its --frozen-lockfile checks only the root, and installs the latest version for a member.
+func checkYarnLock(lock []byte, installed, members []*manifest) error {
+	entries := map[string]bool{}
+	for line := range strings.Lines(string(lock)) {
+		if header, ok := strings.CutSuffix(strings.TrimRight(line, "\r\n"), ":"); ok {
+			for entry := range strings.SplitSeq(header, ", ") {
+				entries[strings.Trim(entry, `"`)] = true
+			}
+		}
+	}
+	for _, m := range installed {
+		lists := []map[string]string{m.Dependencies, m.OptionalDependencies, m.DevDependencies}
+		for _, list := range lists {
+			for name, spec := range list {
+				// Yarn locks only one of the ranges of a name that is in several lists.
+				locked := slices.ContainsFunc(lists, func(list map[string]string) bool { return entries[name+"@"+list[name]] })
+				member := slices.ContainsFunc(members, func(member *manifest) bool { return member.Name == name })
+				if !locked && !member && spec != "" && fromRegistry(spec) {
+					return fmt.Errorf("%s requires %s %q, which is not in %s; run yarn install and commit the lock file", path.Join(m.folder, manifestFile), name, spec, yarnLockFile)
+				}
+			}
+		}
+	}
+	return nil
+}

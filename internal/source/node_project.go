@@ -78,6 +78,11 @@ func (m *manifest) hasInstallScripts(files fs.FS) bool {
 // localSpec matches a dependency on a folder or an archive in the file system.
 var localSpec = regexp.MustCompile(`^(file:|link:|portal:|workspace:|\.|/|~/)|^[^:]*(\.tgz|\.tar|\.tar\.gz)$|^[^:#]*/[^:#]*/`)
 
+// fromRegistry reports whether a dependency is a version range or a tag, and names no source of its own.
+func fromRegistry(spec string) bool {
+	return strings.HasPrefix(spec, "catalog:") || !localSpec.MatchString(spec) && !strings.ContainsAny(spec, ":/")
+}
+
 func (m *manifest) hasLocalDependencies() bool {
 	for _, list := range m.dependencyLists() {
 		for _, spec := range list {
@@ -153,12 +158,13 @@ func workspaceMembers(files fs.FS, root string, patterns []string) (members []*m
 
 // nodeProject describes how the packages of a module are installed.
 type nodeProject struct {
-	root     string    // the folder in which the package manager runs
-	nearest  *manifest // the first package.json above the module
-	manager  packageManager
-	siblings []sibling
-	shared   bool              // the result depends only on files, so that commits can share it
-	files    map[string][]byte // what npm reads in the folder of nearest, by name
+	root      string    // the folder in which the package manager runs
+	nearest   *manifest // the first package.json above the module
+	manager   packageManager
+	siblings  []sibling
+	staleLock error             // set if the lock file is out of date and the manager would not notice
+	shared    bool              // the result depends only on files, so that commits can share it
+	files     map[string][]byte // what npm reads in the folder of nearest, by name
 }
 
 // sibling is a dependency on a workspace member that a package manager could also take from a registry.
@@ -193,6 +199,13 @@ func readNodeProject(c checkout, builds bool) (*nodeProject, error) {
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
+	}
+	if found.workspace && p.manager.name == "yarn" && !p.manager.berry() && p.manager.locked {
+		lock, err := fs.ReadFile(files, path.Join(p.root, yarnLockFile))
+		if err != nil {
+			return nil, err
+		}
+		p.staleLock = checkYarnLock(lock, found.installed, found.members)
 	}
 	runsCode := builds || found.workspace || root.hasInstallScripts(files)
 	if !runsCode && !root.hasDependencies() {
@@ -265,8 +278,7 @@ func siblingsOf(installed, members []*manifest) (siblings []sibling) {
 	for _, from := range installed {
 		for _, list := range from.dependencyLists() {
 			for name, spec := range list {
-				explicit := localSpec.MatchString(spec) || strings.ContainsAny(spec, ":/") && !strings.HasPrefix(spec, "catalog:")
-				if on := byName[name]; on != nil && !explicit {
+				if on := byName[name]; on != nil && fromRegistry(spec) {
 					siblings = append(siblings, sibling{from, on, spec})
 				}
 			}
