@@ -1,0 +1,98 @@
+# Alerting rules for flow. Test them with: promtool test rules alerts_test.yml
+groups:
+  - name: flow
+    rules:
+      - alert: FlowAllNodesDown
+        expr: absent(up{job="flow"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape any node. Check the nodes, the token and the certificate."
+      - alert: FlowNodeDown
+        expr: up{job="flow"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+      - alert: FlowGroupWithoutLeader
+        expr: sum by (group) (flow_group_leader) < 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has no leader, so its calls wait. Run flowcli network."
+      - alert: FlowNodeNotReady
+        expr: flow_ready == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready. Its /readyz shows why."
+      - alert: FlowNoLossTolerated
+        expr: max(flow_losses_tolerated) < 1 and count(up{job="flow"}) >= 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The network would lose its quorum if another node failed."
+      - alert: FlowBackupTooOld
+        expr: time() - max(flow_last_backup_timestamp_seconds) > 2 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "There has been no backup for two days."
+      - alert: FlowDiskShort
+        expr: flow_disk_free_bytes < 2 * flow_disk_reserve_bytes
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is almost full. New calls will be rejected."
+      - alert: FlowReplicaBehind
+        expr: flow_group_last_index - flow_group_applied_index > 10000
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is behind in group {{ $labels.group }}."
+      - alert: FlowCommitsSlow
+        expr: histogram_quantile(0.99, sum by (le, group) (rate(flow_group_commit_seconds_bucket[5m]))) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Commits in group {{ $labels.group }} are slow. Check the disks, the network and the load."
+      - alert: FlowElections
+        expr: changes(flow_group_term[15m]) > 4
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of group {{ $labels.group }} changes often. Look for stalls and packet loss."
+      - alert: FlowOverload
+        expr: sum(rate(flow_api_refused_total[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes are overloaded and reject requests."
+      - alert: FlowBacklogGrows
+        expr: deriv(sum(flow_calls{state="queued"})[30m:1m]) > 0 and sum(flow_calls{state="queued"}) > 10000
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Calls arrive faster than they complete."
+      - alert: FlowCallsFail
+        expr: sum(rate(flow_calls_ended_total{state=~"failed|expired"}[5m])) > 0.05 * sum(rate(flow_calls_ended_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5% of calls fail or expire. Run flowcli ls dead."
+      - alert: FlowWorkersCrash
+        expr: increase(flow_worker_crashes_total[10m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "Workers crash on {{ $labels.instance }}. Run flowcli ls calls --state failed."
+      - alert: FlowSinkFailing
+        expr: max by (sink) (flow_sink_failing) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes to sink {{ $labels.sink }} fail. Run flowcli explain sink."
+      # This does not use increase(), because the count moves with the leader and drops when a socket is deleted.
+      - alert: FlowSinkMissedCalls
+        expr: max by (sink, group) (flow_sink_missed_total) > max by (sink, group) (flow_sink_missed_total offset 15m)
+        labels: {severity: critical}
+        annotations:
+          summary: "Sink {{ $labels.sink }} has missed calls. Run flowcli explain sink."

@@ -1,0 +1,84 @@
+rule_files: [alerts.yml]
+tests:
+  - name: one node goes down, then all
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x4 0x20}
+      - {series: 'up{job="flow", instance="b"}', values: 1x14 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="FlowNodeDown"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FlowAllNodesDown"}', value: 1}
+          - {labels: '{alertname="FlowNodeDown"}', value: 2}
+  - name: service discovery finds no node
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="FlowAllNodesDown"}', value: 1}
+  - name: a single node has no redundancy to lose
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+      - {series: 'flow_losses_tolerated', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+  - name: three nodes lose their redundancy
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+      - {series: 'up{job="flow", instance="b"}', values: 1x20}
+      - {series: 'up{job="flow", instance="c"}', values: 1x20}
+      - {series: 'flow_losses_tolerated', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FlowNoLossTolerated"}', value: 1}
+  - name: a sink fails across a change of leader
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+      - {series: 'flow_sink_failing{sink="db", group="1", instance="a"}', values: 0 1x2 stale}
+      - {series: 'flow_sink_failing{sink="db", group="1", instance="b"}', values: _x4 1x5 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="FlowSinkFailing"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+  - name: only newly missed calls alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x50}
+      - {series: 'flow_sink_missed_total{sink="db", group="1", instance="a"}', values: 7x17 stale}
+      - {series: 'flow_sink_missed_total{sink="db", group="1", instance="b"}', values: _x18 7x6 8x25}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 26m
+        exp_samples:
+          - {labels: '{alertname="FlowSinkMissedCalls"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
