@@ -15,7 +15,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// restPerLook is how much longer than a look the pause behind it is: whoever watches must cost little.
+// restPerLook is the ratio of the pause after a poll to its duration. It limits the cost of watching.
 const restPerLook = 10
 
 // movingTree is a workflow's tree on a terminal, drawn over itself for as long as somebody waits for the end.
@@ -29,7 +29,7 @@ type movingTree struct {
 // moves says whether a tree can: where people look at a terminal that lets itself be drawn over.
 func (c *cli) moves() bool { return isTerminal(c.err) && c.getenv("TERM") != "dumb" && !c.structured() }
 
-// watch draws the tree anew until its workflow has ended. It returns false if the tree cannot be drawn.
+// watch redraws the tree until its workflow ends. It returns false if the tree cannot be drawn.
 func (m *movingTree) watch(ctx context.Context, seen func(*messages.CallInfo)) bool {
 	for pause := m.c.told; ; {
 		select {

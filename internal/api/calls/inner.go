@@ -31,7 +31,7 @@ func Several(op, subject string, meant []InnerEvent, named string) error {
 		WithHint("say which one: --path of flowcli, path of the API")
 }
 
-// InnerEvents gives those of a call, of the waiting workflows in its run that a sight shows; nil: all.
+// InnerEvents returns the events of the workflows nested in a call. A non-nil sight limits these workflows.
 func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
 		return nil, nil

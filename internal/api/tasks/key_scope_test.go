@@ -57,6 +57,18 @@ func TestEachSocketHasItsOwnKeys(t *testing.T) {
 			}
 			return sent.Msg.Id, nil
 		},
+		"send": func(key, socket, data string) (string, error) {
+			item := &messages.SendItem{Run: &messages.RunRequest{Id: key, Socket: socket, Data: &data}}
+			sent, err := s.Tasks.Send(ctx, connect.NewRequest(&messages.SendRequest{Items: []*messages.SendItem{item}}))
+			s.must(err)
+			return sent.Msg.Results[0].Id, sent.Msg.Results[0].Error.Err()
+		},
+		"send a batch": func(key, socket, data string) (string, error) {
+			item := &messages.SendItem{Batch: &messages.SubmitBatchRequest{Id: key, Socket: socket, Data: []string{data, data}}}
+			sent, err := s.Tasks.Send(ctx, connect.NewRequest(&messages.SendRequest{Items: []*messages.SendItem{item}}))
+			s.must(err)
+			return sent.Msg.Results[0].Id, sent.Msg.Results[0].Error.Err()
+		},
 		"stream": func(key, socket, data string) (string, error) {
 			stream := s.Tasks.Stream(ctx)
 			defer func() { _ = stream.CloseResponse() }()
