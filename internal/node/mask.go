@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -23,9 +22,10 @@ type mask struct{ replace *strings.Replacer }
 func maskOf(secrets ...map[string]string) *mask {
 	var values []string
 	for _, some := range secrets {
-		values = slices.AppendSeq(values, maps.Values(some))
+		for _, secret := range some {
+			values = append(values, printedForms(secret)...)
+		}
 	}
-	values = slices.DeleteFunc(values, func(value string) bool { return len(value) < shortestMasked })
 	if len(values) == 0 {
 		return nil
 	}

@@ -42,3 +42,25 @@ func TestSecretsAreMasked(t *testing.T) {
 		}
 	}
 }
+
+// The inputs are what Python, Node.js and bash print for each secret.
+func TestEscapedSecretsAreMasked(t *testing.T) {
+	const key = "-----BEGIN KEY-----\r\n  first-line-of-key\nab\nsecond-line-of-key\n"
+	for _, row := range []struct{ secret, printed, want string }{
+		{key, `{'K': '-----BEGIN KEY-----\r\n  first-line-of-key\nab\nsecond-line-of-key\n'}`, `{'K': '***'}`},
+		{key, "line 2: first-line-of-key, ab", "line 2: ***, ab"},
+		{"password\n", "is password.", "is ***."},
+		{"abc\ndef\ngh", `"abc\ndef\ngh"`, `"***"`},
+		{`back\slash`, `KeyError: 'back\\slash'`, `KeyError: '***'`},
+		{`back\slash`, `{'body': '"back\\\\slash"'}`, `{'body': '"***"'}`},
+		{`it's "quoted"`, `'it\'s "quoted"' "it's \"quoted\"" 'it'\''s "quoted"'`, `'***' "***" '***'`},
+		{"pässwörd🔑", `"p\u00e4ssw\u00f6rd\ud83d\udd11" b'p\xc3\xa4ssw\xc3\xb6rd\xf0\x9f\x94\x91'`, `"***" b'***'`},
+		{"ä\x1b\bcontrol", `'ä\x1b\x08control' "ä\u001b\bcontrol"`, `'***' "***"`},
+		{"\xff\x00binary", `b'\xff\x00binary'`, `b'***'`},
+		{"p@ss w/rd$1", `p%40ss+w%2Frd%241 p%40ss%20w/rd%241 "p@ss w/rd\$1" cEBzcyB3L3JkJDE=`, `*** *** "***" ***=`},
+	} {
+		if got := string(maskOf(map[string]string{"K": row.secret}).bytes([]byte(row.printed))); got != row.want {
+			t.Errorf("secret %q: got %s, want %s", row.secret, got, row.want)
+		}
+	}
+}
