@@ -119,12 +119,6 @@ func (c *change) checkToken(op string, o *messages.Object) *messages.Error {
 	return nil
 }
 
-// deleteUser removes a user with their tokens.
-func (c *change) deleteUser(o *messages.Object) {
-	c.removeReferring(reference{o.Kind, o.Id}, messages.Kind_KIND_TOKEN)
-	c.remove(o)
-}
-
 // deleteRole removes a role; with force also from those who have it.
 func (c *change) deleteRole(op string, o *messages.Object, force bool) *messages.Error {
 	var have []*messages.Object

@@ -57,7 +57,9 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 	case messages.Kind_KIND_SINK:
 		c.deleteSink(o)
 	case messages.Kind_KIND_USER:
-		c.deleteUser(o)
+		if refusal := c.deleteUser(op, o, m); refusal != nil {
+			return refusal
+		}
 	case messages.Kind_KIND_ROLE:
 		if refusal := c.deleteRole(op, o, m.Force); refusal != nil {
 			return refusal

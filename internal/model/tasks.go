@@ -79,7 +79,7 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 
 // made is an object that the model makes because of another one.
 func (c *change) made(by *messages.Object, kind messages.Kind, id, name string) *messages.Object {
-	return &messages.Object{Id: id, Name: name, Kind: kind, Owner: by.Owner, Status: Ready, RequestedStatus: Ready, Enabled: true}
+	return &messages.Object{Id: id, Name: name, Kind: kind, Owner: by.Owner, Transferred: by.Transferred, Status: Ready, RequestedStatus: Ready, Enabled: true}
 }
 
 // setParameters makes the arguments of a task be the parameters.

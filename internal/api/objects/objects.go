@@ -40,6 +40,8 @@ type Service struct {
 type Workflows interface {
 	// Saved gives the functions that answer with them, and what stands for a commit.
 	Saved(ctx context.Context, p *messages.Processor) (commit string, functions []*messages.Function, err error)
+	// RunningWorkflows returns the ids of the unfinished workflows that a user has started since a time.
+	RunningWorkflows(ctx context.Context, owner string, since int64) ([]string, error)
 }
 
 // New makes the service, which api.New serves.
@@ -86,8 +88,16 @@ func (o *Service) Create(ctx context.Context, request *connect.Request[messages.
 
 func (o *Service) Delete(ctx context.Context, request *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error) {
 	m, op := request.Msg, "delete"
+	if m.NewOwner != "" && m.Kind != messages.Kind_KIND_USER {
+		return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Kind, m.Name), "new_owner applies only to users")
+	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
+	if m.NewOwner != "" { // below, NOT_FOUND means that the object is already gone
+		if _, err := o.find(bounded, op, messages.Kind_KIND_USER, m.NewOwner); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
+		}
+	}
 	object, err := o.find(bounded, op, m.Kind, m.Name)
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
@@ -97,7 +107,7 @@ func (o *Service) Delete(ctx context.Context, request *connect.Request[messages.
 			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 		}
 	}
-	response, err := o.change(bounded, &messages.Delete{Kind: m.Kind, Name: object.Id, Force: m.Force})
+	response, err := o.change(bounded, &messages.Delete{Kind: m.Kind, Name: object.Id, Force: m.Force, NewOwner: m.NewOwner})
 	if errors.Is(err, messages.NotFound) {
 		// It was there a moment ago: this command was carried out before, and
 		// its answer lost, or somebody else deleted it. It is gone, as asked.

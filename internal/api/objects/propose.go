@@ -20,6 +20,10 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	if err := o.refusePaths(ctx, command); err != nil {
 		return nil, err
 	}
+	deleted, err := o.checkUserDeletions(ctx, command)
+	if err != nil {
+		return nil, err
+	}
 	guard.Sign(ctx, command)
 	reply, position, err := o.cluster.Propose(ctx, messages.Meta, command)
 	if err := rpc.Refusal(reply, err); err != nil {
@@ -31,5 +35,12 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 		response.Objects = append(response.Objects, model.Redacted(other))
 	}
 	response.Pending = !o.acks.wait(ctx, position, changed.GetDeliveries())
+	for _, user := range deleted {
+		cancelled, err := o.cancelWorkflows(ctx, user)
+		if err != nil {
+			return nil, err
+		}
+		response.Cancelled = append(response.Cancelled, cancelled...)
+	}
 	return response, nil
 }

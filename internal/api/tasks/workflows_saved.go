@@ -43,3 +43,8 @@ func wrongAt(start *messages.StartWorkflow, err error) int {
 	}
 	return 0
 }
+
+// RunningWorkflows returns the ids of the unfinished workflows that a user has started since a time.
+func (t *Service) RunningWorkflows(ctx context.Context, owner string, since int64) ([]string, error) {
+	return t.Calls.RunningWorkflows(ctx, owner, since)
+}

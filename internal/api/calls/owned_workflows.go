@@ -1,0 +1,39 @@
+package calls
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// RunningWorkflows returns the ids of the unfinished workflows that a user has started since a
+// time, oldest first. The parts of a workflow are left out. The caller's permissions do not apply.
+func (s *Service) RunningWorkflows(ctx context.Context, owner string, since int64) (ids []string, err error) {
+	groups, err := s.reads.Partitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var latest []*messages.Position
+	for _, group := range groups {
+		index, err := s.cluster.ReadIndex(ctx, group)
+		if err != nil {
+			return nil, err
+		}
+		latest = append(latest, &messages.Position{Group: uint32(group), Index: index})
+	}
+	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Unfinished: true, Ascend: true, Sight: &messages.Sight{Owner: owner, Since: since}}
+	for pages := newMerge(s.cluster, query, groups, nil, latest); ; {
+		page, err := pages.take(ctx, messages.MaxPageRows, false)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range page {
+			if c.Step == nil || c.Step.Answers {
+				ids = append(ids, IDText(c.Id))
+			}
+		}
+		if len(page) < messages.MaxPageRows {
+			return ids, nil
+		}
+	}
+}
