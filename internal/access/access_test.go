@@ -124,7 +124,7 @@ func TestNeeds(t *testing.T) {
 		{"Tasks/Submit", &messages.RunRequest{Workflow: tree}, []string{"RUN_TASK socket a", "RUN_TASK socket b", "RUN_TASK socket c", "RUN_TASK socket d"}},
 		{"Tasks/EditDead", &messages.EditDeadRequest{Id: "1"}, []string{"READ_SOCKET call 1", "RUN_TASK call 1"}},
 		{"Objects/Create", &messages.CreateRequest{Object: &messages.Object{Kind: socket, Name: "s", Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "p", Queue: "q"}}}},
-			[]string{"ADD_SOCKET socket s", "EDIT_PROCESSOR_CONFIG processor p", "READ_QUEUE queue q"}},
+			[]string{"ADD_SOCKET socket s", "EDIT_PROCESSOR_CONFIG processor p", "READ_QUEUE queue q", "RUN_TASK/EDIT_PROCESSOR_CODE processor p"}},
 		{"Objects/Create", &messages.CreateRequest{Object: &messages.Object{Kind: messages.Kind_KIND_PLUG, Name: "x", Spec: &messages.Object_Plug{Plug: &messages.Plug{Source: "a", Target: "b"}}}},
 			[]string{"ADD_PLUG plug x", "READ_SOCKET socket a", "RUN_TASK socket b"}},
 		{"Objects/Update", &messages.UpdateRequest{Kind: processor, Name: "p", Fields: []string{"processor.commit", "processor.module", "processor.retries"}, Object: &messages.Object{}},

@@ -5,24 +5,40 @@ import (
 	"github.com/elasticcode/flow/messages/tree"
 )
 
-// run asks for each socket that a request runs. A tree that cannot be read asks for nothing: it
-// is refused for that.
+// run requires RUN_TASK on each socket that a request runs.
 func run(m *messages.RunRequest) []Need {
 	needs := append(owner(m.Owner), joins(m.Tracking)...)
 	if m.Workflow == "" {
 		return append(needs, on(messages.Kind_KIND_SOCKET, m.Socket, RunTask))
 	}
-	root, err := tree.Read([]byte(m.Workflow))
+	steps := onSteps(m.Workflow, RunTask)
+	if len(steps) == 0 { // sleeps and events run no code, but the workflow is stored and timed
+		return append(needs, somewhere(RunTask))
+	}
+	return append(needs, steps...)
+}
+
+// Steps returns the sockets that a workflow runs, each once. It returns none for an invalid tree.
+func Steps(workflow string) (sockets []string) {
+	root, err := tree.Read([]byte(workflow))
 	if err != nil {
-		return needs
+		return nil
 	}
 	parts, _ := root.Numbered()
-	asked := map[string]bool{}
+	listed := map[string]bool{}
 	for _, p := range parts {
-		if p.Kind == messages.PartKind_PART_STEP && !asked[p.Name] {
-			asked[p.Name] = true
-			needs = append(needs, on(messages.Kind_KIND_SOCKET, p.Name, RunTask))
+		if p.Kind == messages.PartKind_PART_STEP && !listed[p.Name] {
+			listed[p.Name] = true
+			sockets = append(sockets, p.Name)
 		}
+	}
+	return sockets
+}
+
+// onSteps requires one of the permissions on each socket that a workflow runs.
+func onSteps(workflow string, any ...Right) (needs []Need) {
+	for _, socket := range Steps(workflow) {
+		needs = append(needs, on(messages.Kind_KIND_SOCKET, socket, any...))
 	}
 	return needs
 }
@@ -48,7 +64,7 @@ func owner(name string) []Need {
 	if name == "" {
 		return nil
 	}
-	return []Need{{Any: []Right{updateUser}, Kind: messages.Kind_KIND_USER, Name: name, Own: true}}
+	return []Need{{Any: []Right{updateUser}, Kind: messages.Kind_KIND_USER, Name: name, Own: true, Self: true}}
 }
 
 func ofCalls(ids []string, right Right) (needs []Need) {
@@ -76,4 +92,12 @@ func patch(m *messages.PatchDeadRequest) (needs []Need) {
 		needs = append(needs, sendAgain(id)...)
 	}
 	return needs
+}
+
+func rerun(m *messages.RerunRequest) []Need { return append(owner(m.Owner), sendAgain(m.Id)...) }
+
+func steer(m *messages.SteerRequest) []Need { return append(owner(m.Owner), ofCall(m.Id, CancelTask)) }
+
+func answer(m *messages.AnswerRequest) []Need {
+	return append(owner(m.Owner), Need{Any: []Right{RunTask}, Call: m.Id, Answers: true, Event: m.Event, Own: true})
 }

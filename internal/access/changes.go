@@ -9,21 +9,15 @@ import (
 // commitRead is what the node itself writes down of a processor's code.
 const commitRead = "processor.resolved_commit"
 
-// Changes gives what changes that are made together ask for: each what it would ask for by itself,
-// but for rights on what the same changes make.
+// Changes returns the needs of changes that are applied together. Each change needs what it would
+// need alone, and the caller counts as the owner of the objects that the changes create.
 func Changes(m *messages.ApplyChanges) (needs []Need) {
-	made := map[messages.Kind][]string{}
-	for _, c := range m.Changes {
-		if o := c.GetCreate().GetObject(); o != nil {
-			made[o.Kind] = append(made[o.Kind], o.Name, o.Id)
-		}
-	}
+	var created []*messages.Object
 	for _, c := range m.Changes {
 		switch {
 		case c.GetCreate() != nil:
-			o := c.GetCreate().Object
-			needs = append(needs, Need{Any: kinds[o.GetKind()].add, Kind: o.GetKind(), Name: o.GetName()})
-			needs = append(needs, leadsTo(o, func(string) bool { return true })...)
+			created = append(created, c.GetCreate().Object)
+			needs = append(needs, add(c.GetCreate().Object)...)
 		case c.GetUpdate() != nil:
 			u := c.GetUpdate()
 			fields := slices.DeleteFunc(slices.Clone(u.Fields), func(field string) bool { return field == commitRead })
@@ -33,5 +27,37 @@ func Changes(m *messages.ApplyChanges) (needs []Need) {
 			needs = append(needs, remove(&messages.DeleteRequest{Kind: d.Kind, Name: d.Name, Force: d.Force})...)
 		}
 	}
-	return slices.DeleteFunc(needs, func(n Need) bool { return n.Own && slices.Contains(made[n.Kind], n.Name) })
+	return markNew(needs, created...)
+}
+
+// markNew sets Need.New on the needs that owning one of the created objects satisfies.
+func markNew(needs []Need, created ...*messages.Object) []Need {
+	type key struct {
+		kind messages.Kind
+		name string
+	}
+	names := map[key][]string{}
+	for _, o := range created {
+		all := []string{o.GetName()}
+		if processor := o.GetSocket().GetProcessor(); processor != "" {
+			all = append(all, processor)
+		}
+		names[key{o.GetKind(), o.GetName()}] = all
+		if o.GetId() != "" {
+			names[key{o.Kind, o.Id}] = all
+		}
+	}
+	var mark func([]Need) []Need
+	mark = func(needs []Need) []Need {
+		for i, n := range needs {
+			if n.Own {
+				needs[i].New = names[key{n.Kind, n.Name}]
+			}
+			if n.Then != nil {
+				needs[i].Then = func(stored *messages.Object) []Need { return mark(n.Then(stored)) }
+			}
+		}
+		return needs
+	}
+	return mark(needs)
 }

@@ -92,12 +92,10 @@ var methods = map[string]Rule{
 	steers + "Members":     call[*messages.MembersRequest](readSocket),
 	steers + "Check":       asks(run),
 
-	steers + "Rerun":  asks(func(m *messages.RerunRequest) []Need { return sendAgain(m.Id) }),
-	steers + "Pause":  call[*messages.SteerRequest](CancelTask),
-	steers + "Resume": call[*messages.SteerRequest](CancelTask),
-	steers + "Answer": asks(func(m *messages.AnswerRequest) []Need {
-		return []Need{{Any: []Right{RunTask}, Call: m.Id, Answers: true, Event: m.Event, Own: true}}
-	}),
+	steers + "Rerun":  asks(rerun),
+	steers + "Pause":  asks(steer),
+	steers + "Resume": asks(steer),
+	steers + "Answer": asks(answer),
 
 	objects + "Create":  asks(create),
 	objects + "Update":  asks(update),
@@ -105,12 +103,7 @@ var methods = map[string]Rule{
 	objects + "Get":     asks(get),
 	objects + "Watch":   asks(get),
 	objects + "Control": asks(control),
-	objects + "Inspect": asks(func(m *messages.InspectRequest) []Need {
-		if m.Of != "" {
-			return []Need{on(messages.Kind_KIND_PROCESSOR, m.Of, ViewProcessorCode)}
-		}
-		return []Need{{Any: []Right{"ADD_PROCESSOR", EditProcessorCode}}}
-	}),
+	objects + "Inspect": asks(inspect),
 
 	accounts + "Login":        {who: anybody}, // with a password
 	accounts + "Join":         {who: anybody}, // with an invite
@@ -155,11 +148,11 @@ var methods = map[string]Rule{
 	whole + "Pause":         network[*messages.PauseRequest](InitDB),
 	whole + "Resume":        network[*messages.ResumeRequest](InitDB),
 	whole + "FinishUpgrade": network[*messages.FinishUpgradeRequest](InitDB),
-	compose + "Export":      {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{"READ", All}}} }},
-	compose + "Plan":        {who: known, needs: func(proto.Message) []Need { return []Need{{Any: []Right{"READ", All}}} }},
-	compose + "Apply": asks(func(m *messages.ComposeRequest) []Need { // and Changes
-		return append(owner(m.Owner), Need{Any: []Right{"READ", All}})
-	}),
+
+	// Compose works on the objects that the caller may read. Apply also needs what Changes returns.
+	compose + "Export": asks(func(*messages.ExportRequest) []Need { return []Need{somewhere(Read)} }),
+	compose + "Plan":   asks(func(*messages.ComposeRequest) []Need { return []Need{somewhere(Read)} }),
+	compose + "Apply":  asks(func(m *messages.ComposeRequest) []Need { return append(owner(m.Owner), somewhere(Read)) }),
 }
 
 // Profiles is where a node serves its profiles, which may show the arguments of any call.

@@ -27,7 +27,25 @@ type Need struct {
 
 	// Own says that who owns it needs no right.
 	Own bool
+
+	// Self means that users need no permission to name themselves, even with a limited token.
+	Self bool
+
+	// Somewhere means that the permission on any one name is enough.
+	Somewhere bool
+
+	// New holds the names of the object if the same request creates it. The caller will own it.
+	New []string
+
+	// Then returns further needs that depend on the stored object. It may be nil.
+	Then func(stored *messages.Object) []Need
 }
+
+// everywhere requires one of the permissions on all names. Owning an object does not replace it.
+func everywhere(any ...Right) Need { return Need{Any: any} }
+
+// somewhere requires one of the permissions on at least one name.
+func somewhere(any ...Right) Need { return Need{Any: any, Somewhere: true} }
 
 // on asks for a right on an object, which its owner needs not.
 func on(kind messages.Kind, name string, any ...Right) Need {
@@ -45,6 +63,8 @@ func (n Need) String() string {
 	}
 	text := strings.Join(any, "/")
 	switch {
+	case n.Somewhere:
+		return text + " somewhere"
 	case n.Run != "":
 		return text + " run " + n.Run
 	case n.Call != "":

@@ -82,10 +82,27 @@ func get(m *messages.GetRequest) []Need {
 	return []Need{{Any: kinds[m.Kind].get, Kind: m.Kind, Name: m.Name, Own: true}}
 }
 
+func inspect(m *messages.InspectRequest) []Need {
+	if m.Of != "" {
+		return []Need{on(messages.Kind_KIND_PROCESSOR, m.Of, ViewProcessorCode)}
+	}
+	// The request names a repository and no processor. Saved workflows are checked against the
+	// signatures of their steps, and the errors describe these.
+	needs := []Need{somewhere("ADD_PROCESSOR", EditProcessorCode)}
+	for _, o := range m.Processor.GetOverrides() {
+		needs = append(needs, onSteps(o.Code, readSocket, RunTask)...)
+	}
+	return needs
+}
+
 func create(m *messages.CreateRequest) []Need {
-	o := m.Object
-	needs := append(owner(o.GetOwner()), Need{Any: kinds[o.GetKind()].add, Kind: o.GetKind(), Name: o.GetName()})
-	return append(needs, leadsTo(o, func(string) bool { return true })...)
+	return append(owner(m.Object.GetOwner()), markNew(add(m.Object), m.Object)...)
+}
+
+// add returns the needs of creating an object.
+func add(o *messages.Object) []Need {
+	every := func(string) bool { return true }
+	return slices.Concat([]Need{{Any: kinds[o.GetKind()].add, Kind: o.GetKind(), Name: o.GetName()}}, leadsTo(o, every), effectsOfNew(o))
 }
 
 // leadsTo asks for the rights on what an object is connected with by the fields that are set:
@@ -151,9 +168,6 @@ func update(m *messages.UpdateRequest) []Need {
 	if slices.Contains(m.Fields, "processor.privileges") && len(m.Object.GetProcessor().GetPrivileges()) == 0 { // it may run all that its owner may, then
 		needs = append(needs, Need{Any: []Right{addPrivilege}, Gives: []Grant{{Right: RunTask}}})
 	}
-	if slices.Contains(m.Fields, "processor.password") { // whoever knows it runs its sockets
-		needs = append(needs, on(m.Kind, m.Name, RunTask))
-	}
 	var asked []Right
 	for _, field := range m.Fields {
 		if r := toChange(m, field[strings.LastIndexByte(field, '.')+1:]); !slices.Contains(asked, r) {
@@ -163,7 +177,10 @@ func update(m *messages.UpdateRequest) []Need {
 			needs = append(needs, need)
 		}
 	}
-	return needs
+	if len(asked) > 0 {
+		needs[len(needs)-1].Then = effectsOnStored(m)
+	}
+	return append(needs, effectsOfUpdate(m)...)
 }
 
 // ofOneself are the fields of a user that they may change themselves.
@@ -207,6 +224,9 @@ func remove(m *messages.DeleteRequest) []Need {
 	needs := []Need{on(m.Kind, m.Name, kinds[m.Kind].delete...)}
 	if m.Force {
 		needs = append(needs, on(m.Kind, m.Name, CancelTask))
+	}
+	if m.NewOwner != "" { // the code of the deleted user's processors gets the new owner's permissions
+		needs = append(needs, everywhere(All))
 	}
 	return needs
 }

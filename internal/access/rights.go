@@ -50,7 +50,7 @@ var single = func() []Right {
 
 // bundles are the rights that stand for several.
 var bundles = map[Right][]Right{
-	All:                single,
+	All:                slices.Concat([]Right{Create, Read, Update, Delete}, single),
 	Create:             ofVerb("ADD_"),
 	Read:               slices.Concat(ofVerb("READ_"), ofVerb("LS_"), ofVerb("VIEW_")),
 	Update:             slices.Concat(ofVerb("UPDATE_"), ofVerb("EDIT_")),

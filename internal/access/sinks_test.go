@@ -12,7 +12,7 @@ func TestASinkUsesOnlyCredentialsThatItsAuthorMayUse(t *testing.T) {
 	const database = "postgres://me@db/x"
 	for _, test := range []struct {
 		fields, to, secret string // fields is empty for a new sink
-		want               string // in addition to DB_INIT
+		want               string // in addition to DB_INIT and READ_SOCKET
 	}{
 		{"", "/var/results", "", ""},
 		{"", "redis://cache", "", ""},
@@ -41,7 +41,7 @@ func TestASinkUsesOnlyCredentialsThatItsAuthorMayUse(t *testing.T) {
 		}
 		var got []string
 		for _, n := range needs {
-			if n.Any[0] != access.InitDB {
+			if n.Any[0] != access.InitDB && n.Any[0] != "READ_SOCKET" {
 				got = append(got, string(n.Any[0])+":"+n.Name)
 			}
 			if n.Name == "" && n.Own {

@@ -85,6 +85,19 @@ func (u *User) Narrowed(right Right, names ...string) bool {
 	return len(u.Only) > 0 && !slices.ContainsFunc(u.Only, func(g Grant) bool { return g.covers(right, names) })
 }
 
+// HasSomewhere reports whether the user and their token both have a permission on some name.
+func (u *User) HasSomewhere(right Right) bool {
+	return slices.ContainsFunc(slices.Concat(u.Grants, u.Only), func(g Grant) bool {
+		ok, _ := u.Has(right, g.On) // a pattern matches itself, so it can stand for a name
+		return ok
+	})
+}
+
+// TokenHasSomewhere reports whether the user's token allows a permission on some name.
+func (u *User) TokenHasSomewhere(right Right) bool {
+	return len(u.Only) == 0 || slices.ContainsFunc(u.Only, func(g Grant) bool { return g.Right.Includes(right) })
+}
+
 // takes says whether what was revoked takes a right away. Of everything it is gone as soon as it is of
 // anything, and a right that stands for others with the first of them.
 func (g Grant) takes(right Right, names []string) bool {
@@ -112,8 +125,11 @@ const EventPrefix = "event:"
 // events count: the right to run everything is no right to approve.
 func (u *User) Answers(event string) (ok bool, why string) {
 	approver := *u
-	approver.Grants = slices.DeleteFunc(slices.Clone(u.Grants), func(g Grant) bool {
-		return !strings.HasPrefix(g.On, EventPrefix) && (g.Right != All || g.On != "")
-	})
+	unrelated := func(g Grant) bool { return !strings.HasPrefix(g.On, EventPrefix) && (g.Right != All || g.On != "") }
+	approver.Grants = slices.DeleteFunc(slices.Clone(u.Grants), unrelated)
+	approver.Only = slices.DeleteFunc(slices.Clone(u.Only), unrelated)
+	if len(u.Only) > 0 && len(approver.Only) == 0 {
+		return false, fmt.Sprintf("the token of %s does not allow %s on %s", u.Name, RunTask, EventPrefix+event)
+	}
 	return approver.Has(RunTask, EventPrefix+event)
 }

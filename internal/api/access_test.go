@@ -71,11 +71,15 @@ func begin(t *testing.T, closed bool, privileges []string, more ...func(*api.Con
 	for name, u := range map[string]*messages.User{
 		"none": {}, "owner": {}, "deleted": {Roles: []string{"admin"}}, "admin": {Roles: []string{"admin"}},
 		"other": {Privileges: []string{"ALL other.*"}}, "right": {Privileges: privileges},
-		"taken": {Roles: []string{"admin"}, Revoked: []string{"ALL"}},
+		"taken": {Roles: []string{"admin"}, Revoked: []string{"ALL"}}, "deputy": {Roles: []string{"admin"}},
 	} {
 		id := add("admin", name, messages.Kind_KIND_USER, &messages.Object{Spec: &messages.Object_User{User: u}})
 		sum := sha256.Sum256([]byte("secret"))
 		add(name, name, messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:]}}})
+		unused := []string{"LOCK_PROCESSOR"} // no method needs it
+		for token, only := range map[string]map[string][]string{"owner": {"narrow-owner": unused}, "deputy": {"narrow-admin": unused, "limited": privileges}}[name] {
+			add(name, token, messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:], Privileges: only}}})
+		}
 		if name == "admin" {
 			add(name, "revoked", messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:]}}})
 			s.Must(messages.Meta, &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: "revoked"})

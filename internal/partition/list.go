@@ -2,7 +2,6 @@ package partition
 
 import (
 	"encoding/binary"
-	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/internal/kv"
@@ -213,8 +212,7 @@ func (l *listing) most() int {
 }
 
 func (l *listing) sees(rec *call.Record) bool {
-	s := l.sight
-	return s == nil || rec.Owner == s.Owner && rec.Received >= s.Since || slices.Contains(s.Sockets, rec.Socket)
+	return l.sight.Shows(rec.Call)
 }
 
 // atGates counts what waits at gates: no calls yet, but what people look for

@@ -15,6 +15,14 @@ func (d *Document) withoutAccounts() *Document {
 	})}
 }
 
+// only returns the objects that pass a filter. A nil filter passes all.
+func (d *Document) only(readable func(*messages.Object) bool) *Document {
+	if readable == nil {
+		return d
+	}
+	return &Document{Name: d.Name, Objects: slices.DeleteFunc(slices.Clone(d.Objects), func(o *Object) bool { return !readable(o.stored) })}
+}
+
 // settledGrants writes a list of privileges the way the model keeps them, so that other spellings are no difference.
 func settledGrants(list string) (string, error) {
 	if list == "" {

@@ -58,6 +58,8 @@ func (m *memory) Latest(_ context.Context, read func(kv.View, uint64) error) err
 	return read(m.state.Clone(), m.index)
 }
 
+func (m *memory) Readable(context.Context, kv.View) func(*messages.Object) bool { return nil }
+
 func (m *memory) SeesAccounts(context.Context) bool { return !m.blind }
 
 func (m *memory) Change(_ context.Context, command proto.Message) (*messages.ObjectResponse, error) {

@@ -30,6 +30,8 @@ type plan struct {
 	entry    *messages.ApplyChanges
 	warnings []string
 	accounts bool // whoever asks may read users and roles
+
+	readable func(*messages.Object) bool // nil if the caller may read everything; valid during compare
 }
 
 func (p *plan) warn(format string, args ...any) {
@@ -62,9 +64,16 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 		p := &plan{request: m, document: wanted, accounts: s.network.SeesAccounts(ctx)}
 		var lacking []*messages.Processor
 		err := s.network.Latest(ctx, func(view kv.View, applied uint64) (err error) {
+			p.readable = s.network.Readable(ctx, view)
 			lacking, err = s.compare(p, view, applied, owner, found)
 			return err
 		})
+		// The trial run sees the whole model, and its errors and warnings describe other teams' objects.
+		if p.readable != nil && len(lacking) == 0 && len(p.entry.GetChanges()) > 0 {
+			if denied := s.network.Allow(ctx, p.entry); denied != nil {
+				return nil, denied
+			}
+		}
 		if err != nil || len(lacking) == 0 {
 			return p, err
 		}
@@ -76,7 +85,7 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 
 // compare fills in a plan, or says which code has to be read before.
 func (s *Service) compare(p *plan, view kv.View, applied uint64, owner string, found map[string]*code) (lacking []*messages.Processor, err error) {
-	now, wanted := Describe(view), &Document{Name: p.document.Name, Remove: p.document.Remove}
+	now, wanted := Describe(view).only(p.readable), &Document{Name: p.document.Name, Remove: p.document.Remove}
 	if !p.accounts {
 		now = now.withoutAccounts()
 	}

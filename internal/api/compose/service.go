@@ -29,6 +29,8 @@ type Network interface {
 	Allow(ctx context.Context, changes *messages.ApplyChanges) error
 	// SeesAccounts says whether whoever asks may read all users and roles.
 	SeesAccounts(ctx context.Context) bool
+	// Readable returns a filter for the objects that the caller may read, or nil for all.
+	Readable(ctx context.Context, view kv.View) func(*messages.Object) bool
 	// RefuseHeld refuses to delete what holds calls.
 	RefuseHeld(ctx context.Context, op string, o *messages.Object) error
 	// CheckSchedule refuses a cron line or a zone that means nothing.
@@ -54,7 +56,7 @@ func (s *Service) Export(ctx context.Context, request *connect.Request[messages.
 	m := request.Msg
 	response, accounts := &messages.ExportResponse{}, s.network.SeesAccounts(ctx)
 	err := s.network.Latest(ctx, func(view kv.View, applied uint64) error {
-		part := Describe(view).of(m.Document)
+		part := Describe(view).only(s.network.Readable(ctx, view)).of(m.Document)
 		if !accounts {
 			part = part.withoutAccounts()
 		}

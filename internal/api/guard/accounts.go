@@ -37,6 +37,12 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 		if m.Object.GetUser() != nil && slices.Contains(m.Fields, hashField) {
 			return messages.Errorf(messages.Invalid, op, "user "+name, "%s cannot be set", hashField).WithHint("set %s", passwordField)
 		}
+		if m.Kind == messages.Kind_KIND_TOKEN && expires(g.tokenOfCaller(ctx)) {
+			return messages.Errorf(messages.Denied, op, "token "+name, "a token with a fixed expiry cannot change when tokens expire").WithHint("log in with `flowcli login`")
+		}
+		if err := g.checkOldPassword(ctx, m); err != nil {
+			return err
+		}
 		for i, field := range m.Fields {
 			if field == passwordField {
 				m.Fields[i] = hashField
@@ -95,6 +101,47 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 		return full
 	}
 	return err
+}
+
+// checkOldPassword requires the current password from users who set or remove their own. Otherwise
+// whoever holds a token could replace it with a password. Admins are exempt, unless their token has
+// a fixed expiry.
+func (g *Guard) checkOldPassword(ctx context.Context, m *messages.UpdateRequest) error {
+	p := g.now()
+	if m.Kind != messages.Kind_KIND_USER || !slices.Contains(m.Fields, passwordField) || !g.closed(p) {
+		return nil
+	}
+	who, err := g.identify(p, known(ctx))
+	if err != nil {
+		return err
+	}
+	self := p.ids[who.token.GetToken().GetUser()]
+	if self == nil || m.Name != self.Name && m.Name != self.object.Id || who.mayAll() && !expires(who.token) {
+		return nil
+	}
+	denied := func(reason string) error {
+		return messages.Errorf(messages.Denied, "update", "user "+self.Name, "%s", reason).
+			WithHint("an admin can set a password without it: flowcli update user %s -p PASSWORD", self.Name)
+	}
+	if m.OldPassword == "" {
+		return denied("changing your own password requires the current one")
+	}
+	attempts := self.Name + "\x00token " + who.token.Name
+	if err := g.logins.mayTry(attempts, g.config.Now()); err != nil {
+		return err
+	}
+	hash, ok := self.object.GetUser().PasswordHash, false
+	err = g.logins.hash(ctx, func() {
+		// The new password matches if this request is a retry after a lost response.
+		ok = isPassword(m.OldPassword, hash) || isPassword(m.Object.GetUser().GetPassword(), hash)
+	})
+	if err != nil {
+		return err
+	}
+	if g.logins.tried(attempts, ok, g.config.Now()); !ok {
+		return denied("the current password is wrong")
+	}
+	return nil
 }
 
 // normal puts privileges into the form in which they are kept.

@@ -46,6 +46,9 @@ func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages
 			if err != nil {
 				return err
 			}
+			if need.Somewhere { // the call that returns the workflow was already allowed
+				continue
+			}
 			if err = g.has(ctx, who, need); errors.Is(err, messages.NotFound) { // which one is not for them to know
 				return messages.Errorf(messages.Denied, "answer", "", "%s needs RUN_TASK on each socket in it, and lacks it on one, or one is not there", who.Name)
 			}

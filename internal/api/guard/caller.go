@@ -130,19 +130,17 @@ func (g *Guard) find(p *policy, c *caller, now int64) (*identity, error) {
 	}
 	sum := sha256.Sum256([]byte(secret))
 	o := p.tokens[name]
-	of := p.ids[o.GetToken().GetUser()]
-	switch {
-	case o == nil || subtle.ConstantTimeCompare(sum[:], o.GetToken().Hash) != 1:
+	if o == nil || subtle.ConstantTimeCompare(sum[:], o.GetToken().Hash) != 1 {
 		return nil, badToken("the token %.20s… is not known here: it was revoked, or is of another network", name)
-	case of == nil || !of.object.Enabled:
-		return nil, badToken("the user of the token %s may not use the network", name)
-	case ended(o, now):
-		return nil, badToken("the token %s has ended %s", name, time.UnixMicro(o.GetToken().Ends).UTC().Format(time.DateTime))
-	case o.Created <= of.object.GetUser().NotBefore:
-		return nil, badToken("the token %s was revoked with all others of %s", name, of.Name)
 	}
-	who := of.identity()
+	if err := p.checkLineage(o, now); err != nil {
+		return nil, err
+	}
+	who := p.ids[o.GetToken().User].identity()
 	who.token, who.Only = o, access.Grants(o.GetToken().Privileges)
+	if len(who.Only) == 0 && len(o.GetToken().Privileges) > 0 {
+		return nil, badToken("the token %s is limited to permissions that this node does not know", name)
+	}
 	return who, nil
 }
 
@@ -169,7 +167,8 @@ func (g *Guard) Identify(next http.Handler) http.Handler {
 // serveKnown is apart from Identify, so that requests on open networks have no room for it on their stacks.
 func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Request, p *policy, token string) {
 	c := &caller{token: token}
-	switch name, _ := splitToken(token); {
+	name, _ := splitToken(token)
+	switch {
 	case token == "":
 		if c = g.byPassword(r); c == nil && g.isFounder(r) {
 			c = &caller{}
@@ -186,6 +185,10 @@ func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Req
 		watched := &watch{guard: g, caller: c, ctx: ctx, cancel: cancel}
 		watched.look(p)
 		defer watched.end()
+		if o := p.tokens[name]; expires(o) && !ended(o, g.config.Now().UnixMicro()) {
+			remaining := time.UnixMicro(o.GetToken().Ends).Sub(g.config.Now())
+			defer time.AfterFunc(remaining, func() { cancel(expired(o)) }).Stop()
+		}
 		r = r.WithContext(ctx)
 	}
 	r.Header = r.Header.Clone()

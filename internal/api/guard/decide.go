@@ -36,11 +36,76 @@ func (g *Guard) hasEach(ctx context.Context, who *identity, needs []access.Need)
 		if err == nil && len(need.Gives) > 0 {
 			err = who.covers("give rights", "", need.Gives)
 		}
+		if err == nil && need.Then != nil {
+			err = g.hasFurther(ctx, who, need)
+		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasFurther checks the needs that depend on the stored object.
+func (g *Guard) hasFurther(ctx context.Context, who *identity, need access.Need) error {
+	g.catchUp(ctx) // an outdated copy of the object could need less
+	var stored *messages.Object
+	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		stored, _ = model.Get(view, need.Kind, need.Name)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return g.hasEach(ctx, who, need.Then(stored))
+}
+
+// hasSomewhere checks a need that a permission on any one name satisfies.
+func (g *Guard) hasSomewhere(ctx context.Context, who *identity, need access.Need) error {
+	right := need.Any[0]
+	if slices.ContainsFunc(need.Any, who.HasSomewhere) {
+		return nil
+	}
+	runsOwn := false // owners and the accounts of processors run sockets without a grant
+	if right == access.RunTask && who.TokenHasSomewhere(right) {
+		err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+			mayRun := func(o *messages.Object) bool { return who.mayOn(view, o, right) }
+			found, _ := model.ListSeen(view, messages.Kind_KIND_SOCKET, model.Filter{}, mayRun, "", 1)
+			runsOwn = len(found) > 0
+			return nil
+		})
+		if err != nil || runsOwn {
+			return err
+		}
+	}
+	return messages.Errorf(messages.Denied, deedOf(right), "", "%s needs %s on at least one name", who.Name, right).
+		WithHint("%s", who.giveHint(right, nil))
+}
+
+// isSelf reports whether a need concerns the caller's own account, and the token allows it.
+func (who *identity) isSelf(need access.Need) bool {
+	switch {
+	case !need.Own:
+		return false
+	case need.Kind == messages.Kind_KIND_TOKEN: // every token can revoke itself
+		return who.token != nil && need.Name == who.token.Name
+	}
+	return need.Kind == messages.Kind_KIND_USER && need.Name == who.Name && (need.Self || who.tokenAllows(need.Any, who.Name))
+}
+
+// tokenAllows reports whether the caller's token allows one of the permissions on a name.
+func (who *identity) tokenAllows(rights []access.Right, name string) bool {
+	return slices.ContainsFunc(rights, func(right access.Right) bool { return !who.Narrowed(right, name) })
+}
+
+// keeps reports whether an owner can use a permission: it is not revoked, and the token allows it.
+func (who *identity) keeps(right access.Right, names ...string) bool {
+	return who.Lost(right, names...) == nil && !who.Narrowed(right, names...)
+}
+
+// owns reports whether the caller's user owns an object, whatever the token allows.
+func (who *identity) owns(o *messages.Object) bool {
+	return o.Owner == who.Name && o.OwnedSince() >= who.since
 }
 
 // has says why somebody may not have what a request needs; nil: they may.
@@ -57,8 +122,11 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 			return nil
 		}
 	}
-	if need.Own && need.Kind == messages.Kind_KIND_USER && need.Name == who.Name {
+	if who.isSelf(need) {
 		return nil
+	}
+	if need.Somewhere {
+		return g.hasSomewhere(ctx, who, need)
 	}
 	if need.Run != "" {
 		return g.joins(ctx, who, need.Run)
@@ -94,8 +162,11 @@ func refusal(who *identity, need access.Need, s subject, why string) error {
 // may says whether somebody has a right on something, and why. own: its owner needs none.
 func (who *identity) may(right access.Right, s subject, own bool) (ok bool, why string) {
 	owns := own && s.owner == who.Name && s.made >= who.since && s.there || s.hangs
-	if owns && who.Lost(right, s.names...) == nil && !who.Narrowed(right, s.names...) {
+	if owns && who.keeps(right, s.names...) {
 		return true, who.Name + " owns " + s.title
+	}
+	if owns && who.Lost(right, s.names...) == nil {
+		return false, "the token of " + who.Name + " does not allow " + string(right) + " on " + s.title
 	}
 	if ok, why := who.bound.allows(right, s, own); ok {
 		return true, why
@@ -113,7 +184,7 @@ func (who *identity) mayOn(view kv.View, o *messages.Object, rights ...access.Ri
 }
 
 func objectSubject(view kv.View, o *messages.Object) subject {
-	return subject{names: namesOf(view, o), owner: o.Owner, processor: o.GetSocket().GetProcessor(), made: o.Created, there: true}
+	return subject{names: namesOf(view, o), owner: o.Owner, processor: o.GetSocket().GetProcessor(), made: o.OwnedSince(), there: true}
 }
 
 // deedOf is what somebody wants to do who needs a right, in a word.
@@ -148,11 +219,14 @@ func (g *Guard) subjectOf(ctx context.Context, who *identity, need access.Need) 
 		return s, nil
 	}
 	s.title, s.names = need.Kind.Word()+" "+need.Name, []string{need.Name}
+	if need.New != nil {
+		return subject{title: need.Kind.Word() + " " + need.New[0], names: need.New, owner: who.Name, made: who.since, there: true, seen: true}, nil
+	}
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if o, ok := model.Get(view, need.Kind, need.Name); ok {
 			title := s.title
 			s = objectSubject(view, o)
-			if s.title, s.seen = title, sees(view, who, o); s.seen {
+			if s.title, s.seen = title, o.Kind == messages.Kind_KIND_NETWORK || sees(view, who, o); s.seen {
 				s.title = need.Kind.Word() + " " + o.Name // it may have been asked for by its id
 			}
 		}
@@ -179,7 +253,7 @@ func (g *Guard) callOf(ctx context.Context, who *identity, id string) (s subject
 		// Another socket may have its name by now, and belong to somebody else.
 		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, c.Socket); ok && !s.workflow {
 			s.names, s.processor = namesOf(view, o), o.GetSocket().Processor
-			s.hangs = o.Owner == who.Name && o.Created >= who.since
+			s.hangs = who.owns(o)
 		}
 		return nil
 	})
@@ -206,9 +280,9 @@ func namesOf(view kv.View, o *messages.Object) []string {
 
 // sees says whether somebody may know that an object is there.
 func sees(view kv.View, who *identity, o *messages.Object) bool {
-	switch {
-	case o.Kind == messages.Kind_KIND_NETWORK, o.Owner == who.Name && o.Created >= who.since, o.Kind == messages.Kind_KIND_USER && o.Name == who.Name:
-		return true
+	rights := access.ToSee(o.Kind)
+	if o.Kind == messages.Kind_KIND_NETWORK || o.Kind == messages.Kind_KIND_USER && o.Name == who.Name {
+		return who.tokenAllows(rights, o.Name)
 	}
-	return who.mayOn(view, o, access.ToSee(o.Kind)...)
+	return who.mayOn(view, o, rights...)
 }

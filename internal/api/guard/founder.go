@@ -36,7 +36,7 @@ func (s service) loginProven(ctx context.Context, m *messages.LoginRequest) (*co
 			}
 		}
 	}
-	return s.made(ctx, u, &messages.AddTokenRequest{Description: provenToken})
+	return s.made(ctx, u, nil, &messages.AddTokenRequest{Description: provenToken})
 }
 
 // addAdmin gives the user of a name, and adds them as an admin if there is none.

@@ -210,13 +210,16 @@ func (c *guarded) Receive(into any) error {
 		return err
 	}
 	m, _ := into.(proto.Message)
-	procedure := c.Spec().Procedure
+	procedure, before := c.Spec().Procedure, c.guard.now()
 	if err := c.guard.Allow(c.ctx, procedure, m); err != nil {
 		return err
 	}
 	if who := known(c.ctx); who != nil && c.Spec().StreamType == connect.StreamTypeServer {
 		rule, _ := access.Of(procedure)
 		who.asked.Store(&asked{rule, m})
+		if c.guard.now() != before { // the watch may have seen this change before it knew the request
+			return c.guard.Allow(c.ctx, procedure, m)
+		}
 	}
 	return nil
 }

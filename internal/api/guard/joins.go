@@ -16,7 +16,9 @@ func (g *Guard) joins(ctx context.Context, who *identity, run string) error {
 	if err == nil && first.seen {
 		return nil
 	}
-	sight, err := g.sightOf(ctx, who)
+	user := *who
+	user.Only = nil // joining reveals no call, so a token that may only run can join its user's runs
+	sight, err := g.sightOf(ctx, &user)
 	if err != nil {
 		return err
 	}

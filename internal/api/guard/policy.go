@@ -33,10 +33,7 @@ type user struct {
 
 // identity is the user with all their rights.
 func (u *user) identity() *identity {
-	if u.object.GetUser().Inherits {
-		return &identity{User: u.User}
-	}
-	return &identity{User: u.User, since: u.object.Created}
+	return &identity{User: u.User, since: model.OwnerSince(u.object)}
 }
 
 // everybody may do everything, where nothing says who may what: that of the zero Guard.

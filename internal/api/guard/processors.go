@@ -53,7 +53,7 @@ func (p *policy) functions(view kv.View, o *messages.Object) *identity {
 	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 {
 		who.Grants = access.Grants(privileges)
 	} else {
-		who.bound.runsAs = p.account(view, o.Owner, o.Created)
+		who.bound.runsAs = p.account(view, o.Owner, o.OwnedSince())
 	}
 	return who
 }
@@ -83,6 +83,9 @@ func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
 
 // giveHint says how somebody would get a right.
 func (who *identity) giveHint(right access.Right, names []string) string {
+	if who.Narrowed(right, names...) {
+		return "use a token that allows it: flowcli token add -n " + string(right)
+	}
 	to := "-u " + who.Name
 	if processor, ok := strings.CutPrefix(who.Name, functionsOf); ok {
 		to = "-p " + processor
@@ -99,6 +102,8 @@ func (g *Guard) allowCode(ctx context.Context, who *identity, need access.Need) 
 		o, _ := model.Get(view, need.Kind, need.Name)
 		if task := o.GetTask(); task != nil {
 			o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, task.Processor)
+		} else if at := strings.LastIndexByte(need.Name, '.'); need.Kind == messages.Kind_KIND_TASK && at > 0 {
+			o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, need.Name[:at]) // a new function, named PROCESSOR.FUNCTION
 		}
 		lacks := func(right access.Right, names []string, what string) error {
 			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "it has %s, and %s lacks %s for that", what, who.Name, right).

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"maps"
 	"net"
 	"slices"
@@ -70,7 +71,7 @@ func (s service) login(ctx context.Context, request *connect.Request[messages.Lo
 		return nil, rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "log in", "user "+m.User, "the name or the password is wrong").
 			WithHint("somebody who may can set another: flowcli update user -n %s -p", m.User)}
 	}
-	return s.made(as(ctx, u.Name), u, &messages.AddTokenRequest{Description: m.Description, Lifetime: max(m.Lifetime, 0)})
+	return s.made(as(ctx, u.Name), u, nil, &messages.AddTokenRequest{Description: m.Description, Lifetime: max(m.Lifetime, 0)})
 }
 
 func (s service) WhoAmI(ctx context.Context, _ *connect.Request[messages.WhoAmIRequest]) (*connect.Response[messages.Identity], error) {
@@ -200,7 +201,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 			}
 		}
 	}
-	made, err := s.made(ctx, u, m)
+	made, err := s.made(ctx, u, s.tokenOfCaller(ctx), m)
 	if err == nil && m.Code {
 		return rpc.Respond(s.codes.add(made.Msg, s.config.Now()))
 	}
@@ -212,8 +213,19 @@ func covered(by []access.Grant, grant access.Grant) bool {
 	return (&access.User{Grants: by}).Within(grant)
 }
 
-// made puts a new token into the model.
-func (s service) made(ctx context.Context, u *user, m *messages.AddTokenRequest) (*connect.Response[messages.Credential], error) {
+// tokenOfCaller returns the token of a request, or nil if the caller is known in another way.
+func (g *Guard) tokenOfCaller(ctx context.Context) *messages.Object {
+	// The request was allowed for this identity. Identifying again could fail, and lift the limits.
+	if c := known(ctx); c != nil {
+		if f := c.found.Load(); f != nil {
+			return f.who.token
+		}
+	}
+	return nil
+}
+
+// made stores a new token. by is the token that creates it, or nil.
+func (s service) made(ctx context.Context, u *user, by *messages.Object, m *messages.AddTokenRequest) (*connect.Response[messages.Credential], error) {
 	name := strings.ToLower(rand.Text()[:12])
 	random := make([]byte, 32)
 	rand.Read(random)
@@ -226,6 +238,14 @@ func (s service) made(ctx context.Context, u *user, m *messages.AddTokenRequest)
 			life, token.Sliding = tokenLife, s.level(ctx) >= messages.LevelAccounts
 		}
 		token.Ends = s.config.Now().Add(life).UnixMicro()
+	}
+	ends, err := limitExpiry("add token", by, token.Ends, m.Lifetime != 0 && !m.Code)
+	if err != nil {
+		return nil, err
+	}
+	token.Ends, token.Sliding = ends, token.Sliding && !expires(by)
+	if isRestricted(by) && s.level(ctx) >= messages.LevelTokenParents {
+		token.Parent = by.Name
 	}
 	create := &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_TOKEN, Owner: u.Name, Spec: &messages.Object_Token{Token: token}}}
 	if err := s.propose(ctx, create); err != nil {
@@ -254,8 +274,13 @@ func (s service) RevokeTokens(ctx context.Context, request *connect.Request[mess
 		m.Ids = answer.Revoked
 		answer.Revoked = nil
 	}
-	for _, id := range m.Ids {
-		if err := s.propose(ctx, &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: id}); err != nil {
+	derived := s.now().descendants(m.Ids)
+	for i, id := range slices.Concat(m.Ids, derived) {
+		err := s.propose(ctx, &messages.Delete{Kind: messages.Kind_KIND_TOKEN, Name: id})
+		if i >= len(m.Ids) && errors.Is(err, messages.NotFound) {
+			continue // the request named it too
+		}
+		if err != nil {
 			return nil, err
 		}
 		answer.Revoked = append(answer.Revoked, id)
@@ -280,7 +305,7 @@ const inviteLife = time.Hour
 var noSecret = messages.Errorf(messages.Invalid, "invite", "node", "this network has no secret: a node joins it with --join HOST:PORT").
 	WithHint("a network that is founded with `node --access closed` has one")
 
-func (s service) Invite(_ context.Context, request *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error) {
+func (s service) Invite(ctx context.Context, request *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error) {
 	if s.config.Invites == nil {
 		return nil, noSecret
 	}
@@ -288,8 +313,11 @@ func (s service) Invite(_ context.Context, request *connect.Request[messages.Inv
 	if life <= 0 {
 		life = inviteLife
 	}
-	ends := s.config.Now().Add(life)
-	return connect.NewResponse(&messages.Invitation{Invite: s.config.Invites.Invite(ends), Ends: ends.UnixMicro()}), nil
+	ends, err := limitExpiry("invite", s.tokenOfCaller(ctx), s.config.Now().Add(life).UnixMicro(), request.Msg.Lifetime > 0)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&messages.Invitation{Invite: s.config.Invites.Invite(time.UnixMicro(ends)), Ends: ends}), nil
 }
 
 func (s service) Rotate(ctx context.Context, _ *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error) {

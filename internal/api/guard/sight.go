@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // restricted gives who sends a request, if there are things that they may not see; else nil.
@@ -59,12 +60,22 @@ func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, 
 		return nil, nil
 	}
 	s = &messages.Sight{Owner: who.Name, Since: who.since}
+	limited := !who.keeps("READ_SOCKET")
+	if limited {
+		s.Owner, s.LimitedOwner = "", who.Name
+		// A list does not know the steps of a workflow, so a token for some names lists no workflows.
+		if who.keeps("READ_SOCKET", "") {
+			s.LimitedSockets = []string{messages.WorkflowSocket}
+		}
+	}
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		for after := ""; ; {
 			page, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{}, after, messages.MaxPageRows)
 			for _, o := range page {
 				if who.mayOn(view, o, "READ_SOCKET") {
 					s.Sockets = append(s.Sockets, o.Id)
+				} else if limited && who.keeps("READ_SOCKET", namesOf(view, o)...) {
+					s.LimitedSockets = append(s.LimitedSockets, o.Id)
 				}
 				after = o.Name
 			}
@@ -77,13 +88,14 @@ func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, 
 }
 
 // InSight says whether a call is one of those that somebody may see.
-func InSight(s *messages.Sight, c *messages.Call) bool {
-	return s == nil || c.Owner == s.Owner && c.Received >= s.Since || slices.Contains(s.Sockets, c.Socket)
-}
+func InSight(s *messages.Sight, c *messages.Call) bool { return s.Shows(c) }
 
 // trim keeps from an answer what somebody may not see. Answers of methods that say by themselves
 // what is seen, with Seen and Sight, are whole.
 func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answer proto.Message) error {
+	if call, ok := answer.(*messages.CallInfo); ok {
+		g.trimControlled(ctx, procedure, call)
+	}
 	rule, _ := access.Of(procedure)
 	socket := func(view kv.View, name string) bool {
 		o, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
@@ -121,6 +133,37 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 		}
 		return nil
 	})
+}
+
+// trimControlled reduces the response to a cancellation, pause or resumption to the call's state,
+// unless the caller may read the call. CANCEL_TASK must not reveal a result.
+func (g *Guard) trimControlled(ctx context.Context, procedure string, call *messages.CallInfo) {
+	switch procedure {
+	case messagesconnect.TasksCancelCallProcedure, messagesconnect.WorkflowsPauseProcedure, messagesconnect.WorkflowsResumeProcedure:
+		if !g.May(ctx, messagesconnect.TasksGetCallProcedure, &messages.GetCallRequest{Id: call.Id}) {
+			id, state, position := call.Id, call.State, call.Position
+			call.Reset()
+			call.Id, call.State, call.Position = id, state, position
+		}
+	}
+}
+
+// Readable returns a filter for the objects whose settings the caller may read in full. It returns
+// nil if the caller has READ on everything.
+func (g *Guard) Readable(ctx context.Context, view kv.View) func(*messages.Object) bool {
+	who := g.restricted(ctx)
+	if who == nil {
+		return nil
+	}
+	if all, _ := who.Has(access.Read); all {
+		return nil
+	}
+	return func(o *messages.Object) bool {
+		if o.Kind == messages.Kind_KIND_PROCESSOR {
+			return who.mayOn(view, o, access.ViewProcessorCode) && who.mayOn(view, o, access.ViewProcessorConfig)
+		}
+		return who.mayOn(view, o, access.ToGet(o.Kind)...)
+	}
 }
 
 // allowListen refuses to listen to a name that stands for nothing which somebody may read: they would wait for ever.

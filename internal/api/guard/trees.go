@@ -2,6 +2,7 @@ package guard
 
 import (
 	"context"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/kv"
@@ -24,13 +25,17 @@ func (g *Guard) hasAll(ctx context.Context, who *identity, need access.Need, s s
 	if err != nil {
 		return err
 	}
-	rule, _ := access.Of("/flow.v1.Tasks/Run")
-	runs := rule.Needs(&messages.RunRequest{Workflow: document})
-	if len(runs) == 0 && !(s.owner == who.Name && s.made >= who.since) {
-		return refusal(who, need, s, "it runs no socket, and belongs to "+s.owner)
+	steps := access.Steps(document)
+	if len(steps) == 0 {
+		if s.owner != who.Name || s.made < who.since {
+			return refusal(who, need, s, "it runs no socket, and belongs to "+s.owner)
+		}
+		if !slices.ContainsFunc(need.Any, who.TokenHasSomewhere) {
+			return refusal(who, need, s, "the token of "+who.Name+" does not allow "+string(need.Any[0]))
+		}
 	}
-	for _, run := range runs {
-		if err := g.hasOne(ctx, who, need, s, run.Name); err != nil {
+	for _, socket := range steps {
+		if err := g.hasOne(ctx, who, need, s, socket); err != nil {
 			return err
 		}
 	}
@@ -43,7 +48,7 @@ func (g *Guard) hasOne(ctx context.Context, who *identity, need access.Need, wor
 	one.names = []string{socket}
 	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, socket); ok {
-			one.names, one.hangs = namesOf(view, o), o.Owner == who.Name && o.Created >= who.since
+			one.names, one.hangs = namesOf(view, o), who.owns(o)
 			one.processor = o.GetSocket().Processor
 		}
 		return nil
@@ -75,7 +80,7 @@ func (g *Guard) answers(ctx context.Context, who *identity, need access.Need) er
 	}
 	s.names = []string{access.EventPrefix + need.Event}
 	owns := s.there && s.owner == who.Name && s.made >= who.since
-	if owns && who.Lost(access.RunTask, s.names...) == nil && !who.Narrowed(access.RunTask, s.names...) {
+	if owns && who.keeps(access.RunTask, s.names...) {
 		return nil
 	}
 	if !s.seen {

@@ -52,6 +52,11 @@ func (c Composing) Allow(ctx context.Context, changes *messages.ApplyChanges) er
 // SeesAccounts says whether whoever asks may read all users and roles.
 func (c Composing) SeesAccounts(ctx context.Context) bool { return c.guard.SeesAccounts(ctx) }
 
+// Readable returns a filter for the objects that the caller may read, or nil for all.
+func (c Composing) Readable(ctx context.Context, view kv.View) func(*messages.Object) bool {
+	return c.guard.Readable(ctx, view)
+}
+
 // RefuseHeld refuses to delete what holds calls.
 func (c Composing) RefuseHeld(ctx context.Context, op string, o *messages.Object) error {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
