@@ -51,6 +51,13 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 	if t.kind == messages.Kind_KIND_SCHEDULER {
 		forced = "also when it has processors: they go to the scheduler default, as its nodes do"
 	}
+	newOwner := new(string)
+	if t.kind == messages.Kind_KIND_USER {
+		cmd.Long = `Delete a user and their tokens. The command fails, and lists them, if the user has
+plugs, schedules, sinks or running workflows. Use --new-owner, --force or both.`
+		forced = "cancel the user's workflows; without --new-owner, also delete their plugs and sinks and pause their schedules"
+		cmd.Flags().StringVar(newOwner, "new-owner", "", "transfer the user's objects to this user (admins only)")
+	}
 	force := cmd.Flags().Bool("force", false, forced)
 	compromised := new(bool)
 	if t.kind == messages.Kind_KIND_NODE {
@@ -61,7 +68,7 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := c.remove(cmd.Context(), t.kind, name, *force); err != nil || !*compromised {
+		if err := c.remove(cmd.Context(), t.kind, name, *newOwner, *force); err != nil || !*compromised {
 			return err
 		}
 		return c.lockOut(cmd.Context())
@@ -69,7 +76,7 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 	return cmd
 }
 
-func (c *cli) remove(ctx context.Context, kind messages.Kind, name string, force bool) error {
+func (c *cli) remove(ctx context.Context, kind messages.Kind, name, newOwner string, force bool) error {
 	net, err := c.connect()
 	if err != nil {
 		return err
@@ -84,7 +91,12 @@ func (c *cli) remove(ctx context.Context, kind messages.Kind, name string, force
 				WithHint("leave out -u/--user: it names the owner of what is made")
 		}
 	}
-	gone, err := net.Delete(ctx, kind, name, force)
+	var gone *messages.ObjectResponse
+	if kind == messages.Kind_KIND_USER {
+		gone, err = c.deleteUser(ctx, net, name, newOwner, force)
+	} else {
+		gone, err = net.Delete(ctx, kind, name, force)
+	}
 	if kind == messages.Kind_KIND_PROCESSOR && errors.Is(err, messages.Conflict) {
 		gone, err = deleteWithEndpoint(ctx, net, name, err)
 	}

@@ -35,6 +35,9 @@ const (
 
 // fake is a network in memory behind the real API.
 type fake struct {
+	oldPassword string                   // what every Update must send
+	deleted     *messages.ObjectResponse // its objects and workflows are added to each Delete's response
+
 	cause string // that Get gives
 
 	problem string // why partition 1 serves nobody
@@ -211,6 +214,9 @@ func (f *fake) Update(_ context.Context, r *connect.Request[messages.UpdateReque
 	if err != nil {
 		return nil, err
 	}
+	if r.Msg.OldPassword != f.oldPassword {
+		return nil, messages.Errorf(messages.Denied, "update", o.Name, "it needs the current password")
+	}
 	if f.conflicts > 0 {
 		f.conflicts--
 		return nil, messages.Errorf(messages.Conflict, "update", o.Name, "its version moved on")
@@ -243,7 +249,7 @@ func (f *fake) Delete(_ context.Context, r *connect.Request[messages.DeleteReque
 		return nil, err
 	}
 	f.objects = slices.DeleteFunc(f.objects, func(other *messages.Object) bool { return other == o })
-	return connect.NewResponse(&messages.ObjectResponse{Object: o}), nil
+	return connect.NewResponse(&messages.ObjectResponse{Object: o, Objects: f.deleted.GetObjects(), Cancelled: f.deleted.GetCancelled()}), nil
 }
 
 func (f *fake) Get(_ context.Context, r *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error) {

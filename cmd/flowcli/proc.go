@@ -143,7 +143,7 @@ func newProcRemove(c *cli) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.remove(cmd.Context(), messages.Kind_KIND_PROCESSOR, name, *force)
+		return c.remove(cmd.Context(), messages.Kind_KIND_PROCESSOR, name, "", *force)
 	}
 	return cmd
 }

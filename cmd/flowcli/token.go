@@ -82,7 +82,11 @@ func newTokenAdd(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add",
 		Short: "Make a token",
-		Long:  "Make a token for a user, and print it: it is shown this once. With -n it is good for these rights alone, whatever its user may do.",
+		Long: `Create a token for a user and print it. It is shown only once. With -n, the token
+allows only those permissions.
+
+If your own token was created with --for or -n, the new token expires no later than
+yours, and is revoked with it.`,
 		Example: "flowcli token add -u ci -n RUN_TASK --on 'billing.*' --for 30d\n" +
 			"FLOW_TOKEN=$(flowcli token add -u ci) flowcli ls calls",
 		Args: noArguments,

@@ -71,7 +71,7 @@ func newUpdateObject(c *cli, t thing) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		updated, err := net.Update(cmd.Context(), request)
+		updated, err := c.updateObject(cmd.Context(), net, request)
 		if err != nil {
 			return withTypeMeant(err, request)
 		}
