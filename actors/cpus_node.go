@@ -41,6 +41,7 @@ func (n *nodeCPUs) change(c *claim, t terms) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cpus.change(c, t)
+	n.tell(n.cpus.serve(time.Now())) // the new terms may free a CPU or memory for a waiting slot
 }
 
 func (n *nodeCPUs) quit(c *claim) {

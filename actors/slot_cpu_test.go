@@ -46,3 +46,32 @@ func TestCallThatGetsNoCPUIsHandedBack(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitingCallsRunWhenMinIsLowered(t *testing.T) {
+	weights := map[string]int32{"reserving": usualWeight, "waiting": usualWeight}
+	real := newRealPartition(processorsOf(weights, "1ms")...)
+	inWorldOf(t, real, 1, 1, func(t *testing.T, w *world) {
+		place := func(reserved int32) {
+			var all []Assignment
+			for name := range weights {
+				p, d := w.processor("c1"), w.deployment(lead1, 1)
+				p.Id, p.Name, p.GetProcessor().Proven = name, name, true
+				d.Id, d.GetDeployment().Processor = "d-"+name, name
+				if name == "reserving" {
+					d.GetDeployment().Kept = reserved
+				}
+				all = append(all, Assignment{Processor: p, Deployment: d})
+			}
+			w.agents[lead1].Assign(Assignments{Lends: true, Assignments: all})
+		}
+		place(1)
+		time.Sleep(time.Second)
+		w.fill(map[string]int32{"waiting": usualWeight}, 1)
+		time.Sleep(time.Second)
+		if runs := w.workers[lead1].runs(); len(runs) != 0 {
+			t.Fatalf("%v ran on the reserved CPU", runs)
+		}
+		place(0)
+		w.until("the call runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
+	})
+}
