@@ -22,9 +22,10 @@ const AgentName = "agent"
 
 const (
 	keepAliveEvery = 500 * time.Millisecond
-	stopGrace      = 10 * time.Second // for the running call of a slot that stops
-	shutdownGrace  = 5 * time.Second  // the same when the node stops
-	renewPause     = time.Second      // between two sessions
+	stopGrace      = 10 * time.Second  // for a running call after a drain, stop, deletion or network pause
+	noDeadline     = time.Duration(-1) // the grace of a running call that may finish
+	shutdownGrace  = 5 * time.Second   // the same when the node stops
+	renewPause     = time.Second       // between two sessions
 )
 
 // AgentConfig is what an agent needs to know.
@@ -151,6 +152,8 @@ type post struct {
 	job      *job
 	status   slotStatus
 	stopping bool
+	// finishing is set while the slot is stopping and its running call has no deadline.
+	finishing bool
 }
 
 func (a *agent) Receive(c actor.Context) {
@@ -252,10 +255,6 @@ func (a *agent) reconcile(c actor.Context) {
 	}
 	a.drain.note(now.Drained)
 	jobs := a.prepare(now)
-	alive := map[slotKey]bool{}
-	for key, p := range a.slots {
-		alive[key] = p.stopping
-	}
 	var wants []want
 	for i := range now.Assignments {
 		if d := &now.Assignments[i]; a.mine(d) {
@@ -265,10 +264,13 @@ func (a *agent) reconcile(c actor.Context) {
 	for _, o := range now.Standby {
 		wants = append(wants, want{spares(o.Id), now.spare(o, a.config.CPUs, a.waiting[o.Id]), jobs[spares(o.Id)] != nil})
 	}
-	start, end := plan(wants, alive)
-	for _, key := range end {
-		a.dismiss(c, a.slots[key], a.drain.grace(), now.whyFewer(key, a.config.Name()))
+	a.keepBusySlots(c, wants)
+	alive := map[slotKey]bool{}
+	for key, p := range a.slots {
+		alive[key] = p.stopping
 	}
+	start, end := plan(wants, alive)
+	a.stopSurplus(c, now, end)
 	for _, key := range start {
 		a.hire(c, key)
 	}
@@ -346,7 +348,7 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 		a.system.log.Error("slot cannot be started", "actor", name, "error", err)
 		return
 	}
-	a.slots[key] = &post{pid: pid, ledger: st.ledger, status: slotStatus{key: key}}
+	a.slots[key] = &post{pid: pid, ledger: st.ledger}
 	a.names[pid.Id] = key
 }
 
@@ -359,7 +361,7 @@ func (a *agent) assign(c actor.Context, p *post, j *job) {
 }
 
 func (a *agent) dismiss(c actor.Context, p *post, grace time.Duration, why string) {
-	p.stopping = true
+	p.stopping, p.finishing = true, grace == noDeadline
 	c.Send(p.pid, &stop{grace, why})
 }
 

@@ -19,7 +19,7 @@ func (a *agent) renew(c actor.Context) {
 	a.renewed = time.Now()
 	a.groups = map[messages.GroupID]bool{}
 	for _, p := range a.slots {
-		if p.job != nil && !p.stopping {
+		if p.job != nil { // a stopping slot exits, because its call has been queued again
 			c.Send(p.pid, &assign{a.session, p.job})
 		}
 	}

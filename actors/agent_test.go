@@ -230,10 +230,11 @@ func TestStoppedSlotGivesUpACallThatDoesNotEnd(t *testing.T) {
 		w.place("c1", on(1))
 		id := w.partition.run("hang once", 1)[0]
 		w.until("it runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
-		began := time.Now()
-		w.place("c1", on(0))
+		began, stopped := time.Now(), w.processor("c1")
+		stopped.RequestedStatus = "stopped"
+		w.agents[lead1].Assign(Assignments{Assignments: []Assignment{{Processor: stopped, Deployment: w.deployment(lead1, 1)}}})
 		w.until("the slot is revoked", stopGrace+time.Second, func() bool { return len(w.partition.all()) == 0 })
-		if got := commands[*messages.Revoke](w.partition); len(got) != 1 || got[0].Reason != "processor proc has fewer slots on node "+w.agents[lead1].config.Name() {
+		if got := commands[*messages.Revoke](w.partition); len(got) != 1 || got[0].Reason != "processor proc was stopped" {
 			t.Errorf("revoked by %v", got)
 		}
 		if waited := time.Since(began); waited < stopGrace {

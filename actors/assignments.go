@@ -17,6 +17,10 @@ type Assignments struct {
 	Lends       bool               // those get spare slots, for calls that find no CPU where their slots are
 	Packed      map[string]bool    // by id: processors that get spare slots only where they are placed
 	Memory      int64              // bytes of the node; 0: not known
+	Paused      bool               // the network is paused
+	// Active has the ids of all processors that are not stopped, disabled or being deleted,
+	// including those that are not placed on this node.
+	Active map[string]bool
 }
 
 // Assignment is one deployment and its processor.
@@ -61,6 +65,12 @@ func (a *Assignments) spare(o *messages.Object, cpus, waiting int) int {
 	return n
 }
 
+// letsFinish reports whether a processor's running calls may finish without a deadline on slots
+// that are no longer placed. Only a drain, a network pause, a stop or a deletion interrupts them.
+func (a *Assignments) letsFinish(processor string) bool {
+	return a.Active[processor] && !a.Drained && !a.Paused
+}
+
 // whyFewer is why a slot is to stop, for the calls that it holds.
 func (a *Assignments) whyFewer(key slotKey, node string) string {
 	for i := range a.Assignments {
@@ -77,6 +87,9 @@ func (a *Assignments) whyFewer(key slotKey, node string) string {
 	}
 	if a.Drained {
 		return "node " + node + " is drained"
+	}
+	if a.Paused {
+		return "the network is paused"
 	}
 	return "its processor has no slots on node " + node + " any more"
 }

@@ -485,12 +485,15 @@ func (w *world) place(commit string, slots map[messages.NodeID]int32) {
 	for node, a := range w.agents {
 		n, placed := slots[node]
 		if !placed {
-			a.Assign(Assignments{})
+			a.Assign(Assignments{Active: activeP})
 			continue
 		}
-		a.Assign(Assignments{Assignments: []Assignment{{Processor: w.processor(commit), Deployment: w.deployment(node, n)}}})
+		a.Assign(Assignments{Active: activeP, Assignments: []Assignment{{Processor: w.processor(commit), Deployment: w.deployment(node, n)}}})
 	}
 }
+
+// activeP marks the processor of these tests as active.
+var activeP = map[string]bool{"p": true}
 
 func (w *world) processor(commit string) *messages.Object {
 	return &messages.Object{Id: "p", Name: "proc", Kind: messages.Kind_KIND_PROCESSOR, RequestedStatus: "running",

@@ -84,7 +84,7 @@ func (a *agent) reported(c actor.Context, m *reported) {
 
 // note takes note of what a slot says.
 func (a *agent) note(c actor.Context, m *slotStatus) {
-	if p := a.slots[m.key]; p != nil {
+	if p := a.slots[a.names[m.slot]]; p != nil {
 		if m.message == "" && !m.ready {
 			m.message = p.status.message // why the last worker ended still holds
 		}
@@ -138,7 +138,9 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		if p.status.job == nil || p.status.job.key != wanted {
 			continue // it still runs other code
 		}
-		if p.status.ready && !p.stopping && (starts || p.status.pid != 0) {
+		// A slot that is finishing a call stands in for its successor, if its number is wanted again.
+		serves := !p.stopping || p.finishing && key.number < d.slots()
+		if p.status.ready && serves && (starts || p.status.pid != 0) {
 			r.Running++
 			tight = max(tight, p.job.tooTight(p.status.life)) // the same text in whatever order slots come
 		}

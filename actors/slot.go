@@ -82,7 +82,7 @@ type (
 
 // slotStatus is what a slot tells its agent.
 type slotStatus struct {
-	key      slotKey
+	slot     string // the name of its actor
 	ready    bool
 	pid      int
 	dir      string
@@ -160,6 +160,8 @@ func (s *slot) Receive(c actor.Context) {
 		s.abort(c, m)
 	case *assign:
 		s.assign(c, m)
+	case *renumber:
+		s.renumber(c, m.number)
 	case *stop:
 		s.stop(c, m.grace, m.why)
 	case *graceOver:
@@ -345,7 +347,7 @@ func (s *slot) ready(c actor.Context, m *ready) {
 }
 
 func (s *slot) report(c actor.Context, status *slotStatus) {
-	status.key, status.job, status.failures = s.key, s.job, s.failures
+	status.slot, status.job, status.failures = c.Self().Id, s.job, s.failures
 	c.Send(c.Parent(), status)
 }
 

@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -18,11 +19,14 @@ const (
 
 // stop takes the slot out of service: no new leases, unstarted ones go back,
 // the running call gets its grace; then the worker ends and the slot is revoked.
-// Said again, it gives the call that still runs another grace.
+// With noDeadline the call may finish. A second stop replaces the grace of the first.
 func (s *slot) stop(c actor.Context, grace time.Duration, why string) {
 	if s.stopping {
+		s.why = cmp.Or(why, s.why)
 		if len(s.queue) > 0 {
 			s.bear(c, grace)
+		} else if grace != noDeadline {
+			s.limit.arm(s.system, c.Self(), time.Now().Add(grace+stopPatience), &giveUp{})
 		}
 		return
 	}
@@ -45,6 +49,9 @@ func (s *slot) stop(c actor.Context, grace time.Duration, why string) {
 func (s *slot) bear(c actor.Context, grace time.Duration) {
 	s.patience.disarm() // an alarm is moved forward only
 	s.limit.disarm()
+	if grace == noDeadline {
+		return
+	}
 	now := time.Now()
 	s.patience.arm(s.system, c.Self(), now.Add(grace), &graceOver{})
 	s.limit.arm(s.system, c.Self(), now.Add(grace+stopPatience), &giveUp{})

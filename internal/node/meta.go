@@ -139,7 +139,7 @@ func (n *Node) assign() {
 // included; environments stay.
 func assignments(view kv.View, applied uint64, node messages.NodeID) actors.Assignments {
 	a := actors.Assignments{Version: applied, Standby: model.Candidates(view, node), Lends: model.Lends(view) && !model.IsPaused(view)}
-	a.Packed = model.Packed(view, a.Standby)
+	a.Packed, a.Active, a.Paused = model.Packed(view, a.Standby), model.ActiveProcessors(view), model.IsPaused(view)
 	if self, ok := model.Get(view, messages.Kind_KIND_NODE, string(node)); ok {
 		a.Drained, a.Memory = !self.Enabled, self.GetNode().Memsize
 	}
