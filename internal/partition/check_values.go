@@ -46,10 +46,13 @@ func (c *check) values() {
 		c.that(v.Names == 0 || v.Whole(), "value %x is named, and has %d chunks", v.Hash, v.Have)
 		c.that((v.Names == 0) == (v.Expires != 0), "value %x has %d names and expires at %d", v.Hash, v.Names, v.Expires)
 		c.that(v.Names > 0 || timer.IsSet(c.view, values.DropTimer(v)), "value %x is not named, and no timer is set", v.Hash)
+		c.that(!v.Released || v.Names == 0 && v.Whole(), "value %x is released, and has %d names and %d chunks", v.Hash, v.Names, v.Have)
+		c.that(v.Names > 0 || v.Expires >= v.KeepUntil, "value %x expires at %d, and must be kept until %d", v.Hash, v.Expires, v.KeepUntil)
+		c.that(c.partition.Level >= messages.LevelReleasedValues || !v.Released && v.KeepUntil == 0, "value %x has fields of a later feature level", v.Hash)
 		delete(names, v.Hash)
 		chunks += uint64(v.Have)
 		if v.Names == 0 {
-			unnamed += values.BytesHere(c.view, v)
+			unnamed += values.UploadedBytes(c.view, v)
 		}
 	}
 	c.that(len(names) == 0, "%d values are named and not here", len(names))

@@ -29,11 +29,18 @@ const (
 	UnknownRetry = 200 * time.Millisecond // the configuration is on its way
 )
 
-// Bounds of large values that nothing names.
+// Limits on unfinished uploads: large values that were sent and that nothing has named yet.
 const (
 	UnnamedFor = messages.ValueKept
 	MaxUnnamed = 1 << 30 // bytes of a partition
 	ValueRetry = time.Second
+)
+
+// A value that has lost its last name is deleted when both of these periods have passed. They let
+// a client finish reading a result whose call retention has just dropped.
+const (
+	ReleasedFor = 5 * time.Second  // since it lost the name
+	ReadableFor = 20 * time.Second // since it last got one
 )
 
 // Micros turns a configured number of milliseconds into microseconds.

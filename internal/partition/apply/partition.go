@@ -22,7 +22,7 @@ type Partition struct {
 	Counts  counters.Counts
 
 	Arrivals uint64 // place given to the last arrival
-	Unnamed  uint64 // bytes of large values that nothing names
+	Unnamed  uint64 // bytes of large values that nothing names, except released ones
 
 	Remembered uint64 // ids of calls that were dropped, and may be sent again
 	Forget     int64  // when the first of them is forgotten, microseconds; 0: there is none

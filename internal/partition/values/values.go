@@ -34,6 +34,16 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 	switch {
 	case known && v.Size != c.Size:
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the value has %d bytes, and would have %d", v.Size, c.Size)
+	case known && v.Whole() && releases(ctx):
+		// Another call may name the value and be dropped before this sender uses it.
+		keepForSender(ctx, v)
+		if v.Names == 0 {
+			timer.Drop(ctx.Tx, DropTimer(v))
+			lapse(ctx, v)
+		} else {
+			v.Save(ctx.Tx)
+		}
+		return chunkPut(v), nil
 	case known && v.Names > 0:
 		return ctx.Unchanged(chunkPut(v)), nil
 	case ctx.Partition.Unnamed+size > apply.MaxUnnamed:
@@ -47,9 +57,19 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 	}
 	if v.Put(ctx.Tx, c.Index, c.Data) {
 		ctx.Partition.Unnamed += size
+	} else if releases(ctx) {
+		keepForSender(ctx, v) // two senders are uploading the same value
 	}
 	lapse(ctx, v)
 	return chunkPut(v), nil
+}
+
+// releases reports whether values are deleted soon after they lose their last name.
+func releases(ctx *apply.Context) bool { return ctx.Partition.Level >= messages.LevelReleasedValues }
+
+// keepForSender keeps a value for as long as a sender may take to name it. The caller saves it.
+func keepForSender(ctx *apply.Context, v *value.Value) {
+	v.KeepUntil = ctx.Now + apply.UnnamedFor.Microseconds()
 }
 
 // fresh is a value of which nothing is here.
@@ -68,6 +88,9 @@ func chunkPut(v *value.Value) *messages.Reply {
 // lapse lets a value that nothing names go after a time.
 func lapse(ctx *apply.Context, v *value.Value) {
 	v.Expires = ctx.Now + apply.UnnamedFor.Microseconds()
+	if v.Released {
+		v.Expires = max(ctx.Now+apply.ReleasedFor.Microseconds(), v.KeepUntil)
+	}
 	v.Save(ctx.Tx)
 	ctx.SetTimer(DropTimer(v))
 }
@@ -103,15 +126,18 @@ func AddNames(ctx *apply.Context, refs []messages.Reference) {
 		v := mustValue(ctx, r)
 		if v.Names++; v.Names == 1 && !plant.On(plant.NamedDropped) {
 			timer.Drop(ctx.Tx, DropTimer(v))
-			v.Expires = 0
-			ctx.Partition.Unnamed -= v.Size
+			ctx.Partition.Unnamed -= UploadedBytes(ctx.Tx, v)
+			v.Expires, v.Released = 0, false
+		}
+		if releases(ctx) {
+			v.KeepUntil = max(v.KeepUntil, ctx.Now+apply.ReadableFor.Microseconds())
 		}
 		v.Save(ctx.Tx)
 	}
 }
 
-// DropNames counts one name less. The last one gone, the value stays for a while:
-// it may come again.
+// DropNames counts one name less for each of the references. A value that loses its last name
+// is deleted by a timer.
 func DropNames(ctx *apply.Context, refs []messages.Reference) {
 	for _, r := range refs {
 		v := mustValue(ctx, r)
@@ -119,7 +145,8 @@ func DropNames(ctx *apply.Context, refs []messages.Reference) {
 			apply.Fail("value %x loses a name, and has none", r.Hash)
 		}
 		if v.Names--; v.Names == 0 {
-			ctx.Partition.Unnamed += v.Size
+			v.Released = releases(ctx)
+			ctx.Partition.Unnamed += UploadedBytes(ctx.Tx, v)
 			lapse(ctx, v)
 		} else {
 			v.Save(ctx.Tx)
@@ -184,13 +211,17 @@ func Drop(ctx *apply.Context, t timer.Timer) int {
 	if !ok || v.Names > 0 {
 		apply.Fail("a timer is set for the value %x, which does not wait for it", t.Target)
 	}
-	ctx.Partition.Unnamed -= BytesHere(ctx.Tx, v)
+	ctx.Partition.Unnamed -= UploadedBytes(ctx.Tx, v)
 	v.Delete(ctx.Tx)
 	return int(v.Have)
 }
 
-// BytesHere is how much of a value's text has come.
-func BytesHere(view kv.View, v *value.Value) (n uint64) {
+// UploadedBytes returns what a value without a name counts toward MaxUnnamed: the bytes that have
+// arrived, or 0 if it was released.
+func UploadedBytes(view kv.View, v *value.Value) (n uint64) {
+	if v.Released {
+		return 0
+	}
 	if v.Whole() {
 		return v.Size
 	}

@@ -14,7 +14,7 @@ import (
 
 // Keys:
 //
-//	B/v/ hash(32)              size, chunks that are there, names, expires, since
+//	B/v/ hash(32)              size, chunks that are there, names, expires, since, released, keep until
 //	B/c/ hash(32) index(4)     a chunk of a value without since: from before LevelBlake3
 //	B/d/ since(8) hash(32) index(4)  a chunk
 //	B/o/ to(4) seq(8) hash(32) a message in the outbox names the value: size(8)
@@ -38,6 +38,13 @@ type Value struct {
 	// Since is how many calls had come when the first chunk did, and one. New chunks so lie behind all
 	// that are stored, and the store does not write those again each time when it puts tables together.
 	Since uint64
+
+	// The fields below are set from LevelReleasedValues on.
+
+	// Released is set once the value has lost its last reference, until it gets another.
+	Released bool
+	// KeepUntil is the earliest time at which the value may be deleted after its release, in microseconds.
+	KeepUntil int64
 }
 
 // Reference names the value.
@@ -75,6 +82,9 @@ func read(h Hash, text []byte) *Value {
 	if len(r.Rest) > 0 {
 		v.Since = r.Uint()
 	}
+	if len(r.Rest) > 0 {
+		v.Released, v.KeepUntil = r.Flag(), int64(r.Uint())
+	}
 	return v
 }
 
@@ -84,8 +94,12 @@ func (v *Value) Save(tx kv.Tx) {
 	b = binary.AppendUvarint(b, uint64(v.Have))
 	b = binary.AppendUvarint(b, v.Names)
 	b = binary.AppendUvarint(b, uint64(v.Expires))
-	if v.Since > 0 {
+	extended := v.Released || v.KeepUntil > 0
+	if v.Since > 0 || extended {
 		b = binary.AppendUvarint(b, v.Since)
+	}
+	if extended {
+		b = binary.AppendUvarint(codec.Flag(b, v.Released), uint64(v.KeepUntil))
 	}
 	tx.Set(valueKey(v.Hash), b)
 }
