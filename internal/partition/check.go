@@ -45,6 +45,7 @@ func Check(view kv.View) (err error) {
 	c.sessions()
 	c.gates()
 	c.pressure()
+	c.exemptions()
 	c.workflows()
 	c.values()
 	c.retention()

@@ -18,7 +18,7 @@ func finish(ctx *apply.Context) {
 	workflows.Advance(ctx)
 	retention.SweepAfterEnds(ctx)
 	for more := true; more; more = removeEmpty(ctx) {
-		for len(ctx.Ready) > 0 {
+		for ctx.UpdateExemptions(); len(ctx.Ready) > 0; ctx.UpdateExemptions() {
 			p := ctx.Ready[0]
 			ctx.Ready = slices.Delete(ctx.Ready, 0, 1)
 			calls.Dispatch(ctx, p)

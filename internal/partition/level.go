@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -17,6 +18,14 @@ func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages
 	if ctx.Partition.Level < apply.LevelForgotten && c.Level >= apply.LevelForgotten {
 		ctx.Partition.Forgotten = max(0, min((ctx.Now-apply.Remembered.Microseconds())/1000, ctx.Partition.Latest)+1) // it was not counted before
 	}
-	ctx.Partition.Level = max(ctx.Partition.Level, c.Level)
+	before := ctx.Partition.Level
+	ctx.Partition.Level = max(before, c.Level)
+	if before < messages.LevelExemptRuns && c.Level >= messages.LevelExemptRuns {
+		for _, k := range socket.All(ctx.Tx) {
+			if len(k.Config.GetIncoming()) > 0 {
+				ctx.ReviewAllRuns(ctx.MustSocket(k.ID)) // a gate may be deadlocked already
+			}
+		}
+	}
 	return &messages.Reply{}, nil
 }

@@ -8,7 +8,11 @@ import (
 // throttled takes what another partition says of a target.
 func throttled(ctx *apply.Context, m *messages.Throttle) *messages.Reply {
 	for _, id := range m.Sources {
-		ctx.Throttle(id, m.Target, m.Full)
+		if len(m.Exempt)+len(m.NoLongerExempt) > 0 {
+			ctx.ReceiveExemptions(id, m)
+		} else {
+			ctx.Throttle(id, m.Target, m.Full)
+		}
 	}
 	return &messages.Reply{}
 }

@@ -109,7 +109,7 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1
 		return because(why, Retry, "retry in %s", apply.DurationText(rec.RetryAt-w.now))
 	}
-	if plug := k.HeldBack(); plug != nil {
+	if plug := k.HeldBack(); plug != nil && !apply.IsExempt(w.view, k, messages.CallIDFrom(rec.Tracking)) {
 		why.Plug, why.Target = plug.Name, plug.TargetName
 		return because(why, Blocked, "held back: socket %s is full, where plug %s leads", plug.TargetName, plug.Name)
 	}

@@ -111,8 +111,6 @@ func (j *jam) wire() {
 	for i := range jamDiamonds {
 		name := fmt.Sprint("diamond", i)
 		left, right, gate := j.socket(name+".left", "jam", "work"), j.socket(name+".right", "jam", "work"), j.socket(name+".gate", "jam", "join")
-		// Joined by run, so small a gate may fill with runs that retries have put out of order, and then waits for people (flow/gates/deadlock.go).
-		j.cli("update", "socket", gate, "--correlate", "none")
 		j.both(left, gate, "one")
 		j.both(right, gate, "two")
 		j.plug(gate, entries[j.random.IntN(len(entries))], "--type", "ERROR")

@@ -67,7 +67,12 @@ func (ctx *Context) tellChange(k *socket.Socket, before, after []Source) {
 	in := func(all []Source) func(Source) bool {
 		return func(from Source) bool { return slices.Contains(all, from) }
 	}
-	ctx.tellSources(k, slices.DeleteFunc(slices.Clone(before), in(after)), false)
+	released := slices.DeleteFunc(slices.Clone(before), in(after))
+	for _, from := range released {
+		ctx.forgetGrants(k, from.Socket)
+	}
+	ctx.ReviewAllRuns(k)
+	ctx.tellSources(k, released, false)
 	ctx.tellSources(k, slices.DeleteFunc(slices.Clone(after), in(before)), true)
 }
 
@@ -87,12 +92,16 @@ func (ctx *Context) tellSources(k *socket.Socket, sources []Source, full bool) {
 				m.Sources = append(m.Sources, from.Socket)
 			}
 		}
-		command, err := messages.NewCommand(m)
-		if err != nil {
-			Fail("encode that socket %s is full: %v", k.ID, err)
-		}
-		outbox.Put(ctx.Tx, partition, command)
+		ctx.sendThrottle(partition, m)
 	}
+}
+
+func (ctx *Context) sendThrottle(to messages.GroupID, m *messages.Throttle) {
+	command, err := messages.NewCommand(m)
+	if err != nil {
+		Fail("encode that socket %s is full: %v", m.Target, err)
+	}
+	outbox.Put(ctx.Tx, to, command)
 }
 
 // Throttle notes that a target of a socket is full, or is not any more.
@@ -106,6 +115,7 @@ func (ctx *Context) Throttle(id, target string, full bool) {
 	case full && at < 0:
 		k.Blocked = append(k.Blocked, target)
 	case !full && at >= 0:
+		ctx.dropExemptions(k, target)
 		k.Blocked = slices.Delete(k.Blocked, at, at+1)
 	default:
 		return
@@ -130,6 +140,8 @@ func (ctx *Context) LearnFullTargets(k *socket.Socket) {
 		target, ok := ctx.Socket(p.Target)
 		if ok && slices.Contains(Throttled(target, target.Config), Source{k.ID, ctx.Group}) && !slices.Contains(k.Blocked, p.Target) {
 			k.Blocked = append(k.Blocked, p.Target)
+			ctx.forgetGrants(target, k.ID) // they did not reach this socket
+			ctx.ReviewAllRuns(target)
 		}
 	}
 }

@@ -64,6 +64,7 @@ type Context struct {
 	Effects   []proto.Message
 	Ends      []endCount      // calls that it has ended
 	Workflows []WorkflowEvent // what workflows are to hear of, in order
+	reviews   []*review       // sockets whose exemptions may have changed
 }
 
 // Fail stops the replica, since its state is broken: see pack.Fail.
@@ -82,7 +83,7 @@ func (ctx *Context) Begin() {
 	ctx.Processors.begin()
 	ctx.Slots.begin()
 	ctx.Ready, ctx.Leased, ctx.Same, ctx.Effects, ctx.Ends = ctx.Ready[:0], 0, false, nil, ctx.Ends[:0]
-	ctx.Workflows = nil
+	ctx.Workflows, ctx.reviews = nil, nil
 }
 
 // Unchanged is the end of a command that has changed nothing.

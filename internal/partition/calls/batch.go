@@ -107,8 +107,11 @@ func acceptBlock(ctx *apply.Context, k *socket.Socket, first messages.CallID, e 
 		ctx.SetTimer(timer.Timer{At: expires, Kind: timer.ExpireBlock, Target: timer.Seq(calls.Block)})
 	}
 	call.PutBlock(ctx.Tx, common.Call, e.Arguments, expires)
-	if !run.IsZero() {
+	if run.IsZero() {
+		ctx.NoteQueuedRoots(k, first, first.At(first.Index()+len(e.Arguments)-1), calls.First)
+	} else {
 		seqrange.Put(ctx.Tx, stateindex.Run(run), calls)
+		ctx.NoteQueued(k, run, calls.First)
 	}
 	seqrange.Put(ctx.Tx, stateindex.Socket(k.Number, stateindex.Open), calls)
 	k.Box.Put(ctx.Tx, mailbox.Entry{Priority: e.Priority, Range: calls})

@@ -27,7 +27,11 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
 			return
 		}
-		leaseNext(ctx, p, ctx.SocketByNumber(number))
+		if k := ctx.SocketByNumber(number); k.HeldBack() != nil {
+			leaseExempt(ctx, p, k)
+		} else {
+			leaseNext(ctx, p, k)
+		}
 	}
 }
 
@@ -50,6 +54,11 @@ func leaseNext(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 		rec, args = takeFirst(ctx, k, e)
 		k.Box.Pop(ctx.Tx, e)
 	}
+	leaseTaken(ctx, p, k, rec, args)
+}
+
+// leaseTaken leases a call that was taken out of the mailbox on its socket's turn.
+func leaseTaken(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
 	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
 	p.Turns.Charge(rec.Size)
 	lease(ctx, p, k, rec, args)

@@ -41,6 +41,7 @@ func Enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *message
 	case inRow && direct:
 		lease(ctx, p, k, ctx.Coalesced.BeginLatest(), e.Arguments)
 	case inRow:
+		ctx.NoteQueued(k, id, ctx.Partition.Seq)
 		ctx.CountWaiting(k, size)
 	case direct:
 		rec := Accept(ctx, k, id, e, size)

@@ -21,6 +21,7 @@ func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	rec.State = messages.CallState_QUEUED
 	rec.Session, rec.Slot, rec.Started, rec.RetryAt = "", "", 0, 0
 	k.Box.Put(ctx.Tx, mailbox.Entry{Priority: rec.Priority, Range: seqrange.One(rec.Seq)})
+	ctx.NoteQueued(k, messages.CallIDFrom(rec.Tracking), rec.Seq)
 	if k.Holder.Seq == rec.Seq {
 		k.Holder.Priority, k.Holder.Ready = rec.Priority, true
 	}

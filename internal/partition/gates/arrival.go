@@ -107,6 +107,7 @@ func admit(ctx *apply.Context, k *socket.Socket, in gate.Input, a *messages.Arri
 	record(ctx, a)
 	setTimeout(ctx, k, a)
 	k.Gate.Put(ctx.Tx, k.Number, a)
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
 	gate.Save(ctx.Tx, a)
 	join(ctx, k, a)
 	ctx.Settle(k)
@@ -235,6 +236,7 @@ func Cancel(ctx *apply.Context, a *messages.Arrival, reason string) *messages.Re
 // withdrawArrival takes a waiting arrival away from its gate.
 func withdrawArrival(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
 	k.Gate.Take(ctx.Tx, k.Number, a)
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
 	if a.Expires != 0 {
 		timer.Drop(ctx.Tx, TimeoutTimer(a))
 	}

@@ -5,15 +5,21 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/gate"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
-// A gate that joins only what is of one run may be full of messages of different
-// runs: then what would complete one of them has no room. Nobody can mend that
-// but time, or whoever looks; so it is told.
+// All inputs of a gate that joins by run may be full of different runs. From LevelExemptRuns on, the
+// calls that complete those runs are still leased, so the gate stalls only if they never come. Below that
+// level, and with overflow dead_letter, only a timeout or a user resolves it. Either way it is reported.
+
+// exemptsRuns reports whether a gate's backpressure lets the runs pass that wait at it.
+func exemptsRuns(view kv.View, k *socket.Socket) bool {
+	return !gate.DeadLetters(k.Config) && apply.LoadPartition(view).Level >= messages.LevelExemptRuns
+}
 
 // deadlocked says whether all inputs of a gate that are joined by run are full, and
 // nothing else is missing. Whatever was of one run has been joined, so that none of
@@ -31,9 +37,9 @@ func inputFull(k *socket.Socket, in gate.Input) bool {
 }
 
 // BlockedBy says why what a run lacks has no room at a gate; "": it has.
-func BlockedBy(k *socket.Socket, missing []gate.Input) string {
+func BlockedBy(view kv.View, k *socket.Socket, missing []gate.Input) string {
 	at := slices.IndexFunc(missing, func(in gate.Input) bool { return JoinedByRun(in) && inputFull(k, in) })
-	if at < 0 {
+	if at < 0 || exemptsRuns(view, k) {
 		return ""
 	}
 	in := missing[at]
@@ -58,10 +64,13 @@ func BlockedBy(k *socket.Socket, missing []gate.Input) string {
 
 // DeadlockHint says of a whole gate that it is full of messages which do not belong
 // together; "": it is not.
-func DeadlockHint(k *socket.Socket) string {
+func DeadlockHint(view kv.View, k *socket.Socket) string {
 	switch {
 	case !deadlocked(k):
 		return ""
+	case exemptsRuns(view, k):
+		return "every input is full of incomplete runs, and only their calls can run: " +
+			"if they never complete, cancel the waiting messages or set --gate-timeout"
 	case k.Config.GateTimeout > 0:
 		return fmt.Sprintf("what waits is of different runs: nothing is joined until some reach their time-out of %s", apply.DurationText(apply.Micros(k.Config.GateTimeout)))
 	}

@@ -64,6 +64,7 @@ func Expire(ctx *apply.Context, seq uint64) {
 	}
 	_, missing := k.Gate.Match(ctx.Tx, k.Number, gate.Inputs(k.Config), a)
 	k.Gate.Take(ctx.Tx, k.Number, a)
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
 	bury(ctx, a, fmt.Sprintf("it has waited at the gate of socket %s for %s; missing: %s", k.Config.Name, apply.DurationText(ctx.Now-a.Received), gate.Shown(missing)))
 	ctx.Settle(k)
 }

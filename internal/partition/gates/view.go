@@ -36,7 +36,7 @@ func View(view kv.View, socketID string) (*messages.Gate, bool) {
 		g.Full = g.Full || shown.Waiting >= g.Limit
 		g.Inputs = append(g.Inputs, shown)
 	}
-	g.Stuck = DeadlockHint(k)
+	g.Stuck = DeadlockHint(view, k)
 	return g, true
 }
 
@@ -60,7 +60,7 @@ func ExplainArrival(view kv.View, a *messages.Arrival) string {
 	if len(missing) == 0 {
 		return "gate: behind others" // a bounded piece of work goes on
 	}
-	return "gate: missing " + lacked(missing) + BlockedBy(k, missing)
+	return "gate: missing " + lacked(missing) + BlockedBy(view, k, missing)
 }
 
 // lacked names what a gate has not got, and says of what only the same run can bring.

@@ -175,6 +175,17 @@ func Count(view kv.View, sockets []uint32, run messages.CallID, most int) (n int
 	return n
 }
 
+// Runs returns the runs that have an arrival at a socket's gate, in order.
+func Runs(view kv.View, socket uint32) (runs []messages.CallID) {
+	prefix := binary.BigEndian.AppendUint32([]byte(byRun), socket)
+	for k := range view.Scan(prefix, kv.PrefixEnd(prefix)) {
+		if run := messages.CallID(k[len(prefix):]); len(runs) == 0 || runs[len(runs)-1] != run {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
 // Queued gives the number of places at which arrivals wait, by input and by run.
 func Queued(view kv.View) (inputs, runs int) {
 	for range view.Scan([]byte(byInput), kv.PrefixEnd([]byte(byInput))) {

@@ -62,6 +62,7 @@ type Socket struct {
 	Full    bool      // its mailbox is: the sockets whose plugs lead here are held back
 	Stuffed []string  // inputs of its gate that are full, in their order: sockets that feed no other of its inputs are held back
 	Blocked []string  // targets that have said that they are full
+	Pending uint64    // runs that are exempt from their backpressure, and of which the mailbox may hold a call
 
 	Limit rate.Limit      // how often its calls may be leased
 	Pace  ratelimit.Limit // how far that is used up
@@ -86,9 +87,14 @@ type Holder struct {
 	Ready    bool // it is in the mailbox
 }
 
-// Leasable says whether a call of the mailbox may be leased now.
+// Leasable reports whether the socket may have a call to lease now. Under backpressure, only the
+// calls of exempt runs count.
 func (s *Socket) Leasable() bool {
-	return s.Box.Calls > 0 && s.Stage < Forced && s.admits() && s.HeldBack() == nil && !s.rests()
+	candidates := s.Box.Calls
+	if s.HeldBack() != nil {
+		candidates = s.Pending
+	}
+	return candidates > 0 && s.Stage < Forced && s.admits() && !s.rests()
 }
 
 // Admits says whether a call that arrives now may be leased at once.
@@ -222,6 +228,9 @@ func (s *Socket) readState(value []byte) {
 	for i := range s.Ended.Backs {
 		s.Ended.Backs[i] = r.Uint()
 	}
+	if r.More() {
+		s.Pending = r.Uint()
+	}
 }
 
 // SaveState writes how the socket's calls stand.
@@ -247,6 +256,9 @@ func (s *Socket) SaveState(tx kv.Tx) {
 	}
 	for _, back := range s.Ended.Backs {
 		b = binary.AppendUvarint(b, back)
+	}
+	if s.Pending > 0 { // never below LevelExemptRuns
+		b = binary.AppendUvarint(b, s.Pending)
 	}
 	tx.Set(numbered(states, s.Number), b)
 	if !s.Limit.None() && !plant.On(plant.RateForgotten) {
