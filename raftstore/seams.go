@@ -80,6 +80,13 @@ type Purger interface {
 	Purge(ctx context.Context, r Range, renew func()) error
 }
 
+// Reclaimer is a KV that can free the disk space of deleted keys on request.
+type Reclaimer interface {
+	// Reclaim frees what it can while writing at most budget bytes at a time. Like Purge,
+	// it waits for open snapshots to be closed, and calls renew to request that.
+	Reclaim(ctx context.Context, budget uint64, renew func()) error
+}
+
 // Batch is one atomic change of a KV. The store owns its memory afterwards.
 type Batch struct {
 	Erase  []Range // erased before the writes

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -36,6 +38,32 @@ func (n *Node) heedDisk(d *diskRoom) bool {
 		n.log.Info("the disk has room again")
 	}
 	return now
+}
+
+const (
+	reclaimPause   = 2 * time.Second  // between two checks for space to reclaim, at least
+	reclaimTimeout = 30 * time.Second // of one round; a backup can pin deleted data for longer
+)
+
+// reclaimDisk frees the space of dropped records and old log entries while the disk is nearly full.
+// It starts at twice the reserve, because truncating a log first needs space for the state.
+func (n *Node) reclaimDisk(ctx context.Context) {
+	for pause := reclaimPause; ; {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+		began := time.Now()
+		if n.boundary.free() < 2*n.boundary.reserve() {
+			round, cancel := context.WithTimeout(ctx, reclaimTimeout)
+			if err := n.store.Reclaim(round); err != nil && round.Err() == nil {
+				n.log.Warn("cannot reclaim disk space", "error", err)
+			}
+			cancel()
+		}
+		pause = min(max(reclaimPause, 2*time.Since(began)), reclaimTimeout) // leave most of the disk's time to calls
+	}
 }
 
 // trouble is what the others are told to be wrong with this node.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,6 +36,10 @@ type Store struct {
 
 	taken     uint64              // snapshots so far
 	snapshots map[uint64]struct{} // the numbers of those that are open
+
+	deletes    atomic.Int64 // keys deleted since Reclaim last flushed
+	committing sync.RWMutex // shared by commits; Reclaim locks it to change watched or to excise a span
+	watched    []*deadSpan  // in key order
 }
 
 var errClosed = errors.New("state store is closed")
@@ -153,9 +158,11 @@ func (s *Store) Commit(b raftstore.Batch) error {
 			return err
 		}
 	}
+	var deletes int64
 	for _, w := range b.Writes {
 		var err error
 		if w.Delete {
+			deletes++
 			err = batch.Delete(w.Key, nil)
 		} else {
 			err = batch.Set(w.Key, w.Value, nil)
@@ -165,6 +172,10 @@ func (s *Store) Commit(b raftstore.Batch) error {
 		}
 	}
 	s.kinds.written(b.Writes)
+	s.committing.RLock()
+	defer s.committing.RUnlock()
+	defer s.deletes.Add(deletes)
+	s.noteWrites(b.Writes)
 	return batch.Commit(pebble.NoSync)
 }
 

@@ -4,8 +4,10 @@ package chaos
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -138,6 +140,55 @@ func TestFullDiskRefusesNewCallsAndKeepsTheOld(t *testing.T) {
 	empty()
 	if got := cli(t, w, address, "", "task", "run", "-s", doThis, "-d", "again"); got != "Do this String: again\n" {
 		t.Errorf("with room again: %q", got)
+	}
+}
+
+// TestDroppedRecordsFreeAFullDisk fills the disk with the node's own records. The records that remain
+// are larger than the free space, so the node cannot simply rewrite them.
+func TestDroppedRecordsFreeAFullDisk(t *testing.T) {
+	drill(t)
+	for name, size := range map[string]int{"large values": 4 << 20, "inline values": largeArgument} {
+		t.Run(name, func(t *testing.T) {
+			w, mount := onSmallDisk(t, "wal")
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			c, err := client.New(client.Options{Addresses: w.Addresses()})
+			succeeds(t, err)
+			defer c.Close()
+			random, raw := rand.NewChaCha8([32]byte{}), make([]byte, size/4*3)
+			run := func() error {
+				_, _ = random.Read(raw)
+				data := `"` + base64.StdEncoding.EncodeToString(raw) + `"`
+				limited, cancel := context.WithTimeout(ctx, 5*time.Second)
+				defer cancel()
+				call, err := c.Submit(limited, &messages.RunRequest{Socket: doThis, Data: &data})
+				if err == nil {
+					finished(ctx, t, c, []string{call.GetId()})
+				}
+				return err
+			}
+			calls := 0
+			for last := time.Now(); time.Since(last) < 5*time.Second; { // until truncating the log does not help
+				if err := run(); err == nil {
+					calls, last = calls+1, time.Now()
+				} else if ctx.Err() != nil {
+					t.Fatal(err)
+				}
+			}
+			address, pid := w.Nodes[0].Address(), w.Nodes[0].PID()
+			cli(t, w, address, "", "update", "network", "flow", "--keep-calls", fmt.Sprint(calls/3))
+			minute, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			succeeds(t, Until(minute, "a third of the disk to be free", func() bool {
+				var s syscall.Statfs_t
+				succeeds(t, syscall.Statfs(mount, &s))
+				return int64(s.Bavail)*int64(s.Bsize) > smallDisk/3
+			}))
+			succeeds(t, Until(minute, "a call to be accepted", func() bool { return run() == nil }))
+			if w.Nodes[0].PID() != pid {
+				t.Error("the node has stopped")
+			}
+		})
 	}
 }
 
