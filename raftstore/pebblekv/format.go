@@ -23,6 +23,7 @@ var formats = []pebble.FormatMajorVersion{
 	pebble.FormatValueSeparation, // 6
 	pebble.FormatValueSeparation, // 7
 	pebble.FormatValueSeparation, // 8
+	pebble.FormatValueSeparation, // 9
 }
 
 // formatOf is the format of a feature level. A level without one has that before it.
