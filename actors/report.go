@@ -138,7 +138,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		if p.status.job == nil || p.status.job.key != wanted {
 			continue // it still runs other code
 		}
-		// A slot that is finishing a call stands in for its successor, if its number is wanted again.
+		// A slot that is finishing a call counts as its successor if its number is wanted again.
 		serves := !p.stopping || p.finishing && key.number < d.slots()
 		if p.status.ready && serves && (starts || p.status.pid != 0) {
 			r.Running++
