@@ -119,6 +119,13 @@ func TestPostgresUsesTheNodesCredentialsOnlyIfTheAddressSaysSo(t *testing.T) {
 		t.Errorf("a value with quotes: %+v, %v", config, err)
 	}
 
+	if config, err = configure("postgres://flow@localhost/db?hostaddr=127.0.0.7", nil); err != nil {
+		t.Fatal(err)
+	}
+	if addresses, err := config.LookupFunc(t.Context(), "localhost"); !slices.Equal(addresses, []string{"127.0.0.7"}) {
+		t.Errorf("with hostaddr, the sink connects to %v: %v", addresses, err)
+	}
+
 	// The files are missing, so reading them fails.
 	t.Setenv("PGSSLCERT", filepath.Join(t.TempDir(), "node.crt"))
 	t.Setenv("PGSSLKEY", filepath.Join(t.TempDir(), "node.key"))
@@ -212,6 +219,13 @@ func TestPostgres(t *testing.T) {
 	t.Run("wrong password", func(t *testing.T) {
 		_, err := Open(t.Context(), &messages.Sink{To: base + "/postgres", Secret: "s"}, func(string) (string, error) { return "wrong-password", nil })
 		if err == nil || strings.Contains(err.Error(), "wrong-password") || !strings.Contains(err.Error(), "password authentication failed") {
+			t.Errorf("got %v", err)
+		}
+	})
+
+	t.Run("missing schema", func(t *testing.T) {
+		_, err := Open(t.Context(), &messages.Sink{To: base + "/postgres?table=none.call", Secret: "s"}, func(string) (string, error) { return sinktest.Password, nil })
+		if err == nil || !strings.Contains(err.Error(), `schema "none" does not exist`) {
 			t.Errorf("got %v", err)
 		}
 	})

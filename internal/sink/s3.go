@@ -111,7 +111,6 @@ func (b *bucket) configure(o *s3.Options) {
 	o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
 		o.MaxAttempts = maxPutAttempts
 		o.RateLimiter = ratelimit.None // The stream backs off when a write fails.
-		o.Retryables = append(o.Retryables, retry.RetryableHTTPStatusCode{Codes: map[int]struct{}{http.StatusTooManyRequests: {}}})
 		o.Backoff = retry.BackoffDelayerFunc(func(attempt int, _ error) (time.Duration, error) {
 			return rand.N(firstRetry / 2 << attempt), nil
 		})
