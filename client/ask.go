@@ -5,17 +5,22 @@ import (
 	"fmt"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
 
 // Ask sends a request to a method of the API that gives one answer, and asks the next
 // node when one fails, as the methods of Client do. It is for those of the API that
-// Client has no method for:
+// Client has no method for. A request that starts calls gets a key if it has none.
 //
 //	client.Ask(ctx, c, messagesconnect.TasksClient.DropDead, &messages.DropDeadRequest{Ids: ids})
 func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 	method func(Service, context.Context, *connect.Request[Request]) (*connect.Response[Answer], error), m *Request) (*Answer, error) {
+	m, err := ensureKey(m)
+	if err != nil {
+		return nil, err
+	}
 	return do(ctx, c, func(ctx context.Context, to *lane) (*Answer, error) {
 		for _, service := range []any{to.tasks, to.objects, to.whole, to.access, to.flows, to.compose, to.tables} {
 			if s, ok := service.(Service); ok {
@@ -24,4 +29,21 @@ func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 		}
 		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "it is no method of the API")
 	})
+}
+
+// ensureKey returns m with a key if m starts calls, so that resending it starts none twice.
+func ensureKey[Request any](m *Request) (*Request, error) {
+	switch request := any(m).(type) {
+	case *messages.RunRequest, *messages.SubmitBatchRequest, *messages.PublishRequest:
+		withID, err := withKey(request.(keyed))
+		return any(withID).(*Request), err
+	case *messages.RerunRequest:
+		if request.GetKey() == "" {
+			var err error
+			request = proto.CloneOf(request)
+			request.Key, err = NewKey()
+			return any(request).(*Request), err
+		}
+	}
+	return m, nil
 }

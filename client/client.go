@@ -66,8 +66,9 @@ const (
 
 // Options say where the network is and who asks.
 type Options struct {
-	// Addresses of nodes: host:port, or URLs. The first that answers is used
-	// until it fails. Empty, without Discover: those in FLOW_API, parted by commas,
+	// Addresses of nodes: host:port, or URLs, which may have a path prefix.
+	// The first that answers is used until it fails.
+	// Empty, without Discover: those in FLOW_API, parted by commas,
 	// else this user's nodes on this machine.
 	Addresses []string
 	// Discover gives addresses when there are none, and again when none of
@@ -84,9 +85,9 @@ type Options struct {
 	Authority string
 	// Connections to the node in use; 0: DefaultConnections.
 	Connections int
-	// Apart makes each call a request of its own. Else calls that are made within
-	// convoyAfter of each other share a stream, which costs less, but not every
-	// proxy lets through.
+	// Apart sends each call as a request of its own. Otherwise calls that start within 100 ms of
+	// each other share a stream, which costs less. Behind a proxy that does not forward streams,
+	// the client sends separate requests automatically.
 	Apart bool
 	// Patience is how long one request goes on trying while no node takes it,
 	// within its context; 0: DefaultPatience; negative: as long as its context.
@@ -102,7 +103,7 @@ type Options struct {
 // Client speaks to a network. Make one with New, and Close it.
 type Client struct {
 	options   Options
-	transport []*http.Transport
+	transport []transports // one for each lane
 
 	reached atomic.Bool // a node has answered, be it with a refusal
 	settled atomic.Bool // a node was chosen to begin with
@@ -134,6 +135,8 @@ type lane struct {
 	compose messagesconnect.ComposeClient
 	tables  messagesconnect.TablesClient
 
+	shared  routed
+	answers messagesconnect.WorkflowsClient // bypasses singles, which resend on a stale connection
 	convoys convoys
 }
 
@@ -184,9 +187,7 @@ func New(options Options) (*Client, error) {
 		return nil, err
 	}
 	for range options.Connections {
-		t := newTransport(options.Dial)
-		t.TLSClientConfig = trusted
-		c.transport = append(c.transport, t)
+		c.transport = append(c.transport, newTransports(options.Dial, trusted))
 	}
 	return c, nil
 }
@@ -213,25 +214,8 @@ func (c *Client) Close() {
 		n.close()
 	}
 	for _, t := range c.transport {
-		t.CloseIdleConnections()
+		t.closeIdle()
 	}
-}
-
-// newTransport speaks HTTP/2, without TLS to http:// addresses.
-func newTransport(dial dialer) *http.Transport {
-	if dial == nil {
-		dial = (&net.Dialer{Timeout: dialTimeout, KeepAlive: pingAfter}).DialContext
-	}
-	t := &http.Transport{
-		Proxy:           http.ProxyFromEnvironment,
-		DialContext:     dial.gathering,
-		IdleConnTimeout: idleTimeout,
-		Protocols:       new(http.Protocols),
-		HTTP2:           &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
-	}
-	t.Protocols.SetUnencryptedHTTP2(true)
-	t.Protocols.SetHTTP2(true)
-	return t
 }
 
 // lane gives the next of the node's connections.
@@ -252,7 +236,8 @@ func (n *node) close() {
 }
 
 func (c *Client) newNode(address string) *node {
-	n := &node{address: address, singles: newSingles(urlOf(address), c.options.Dial, c.transport[0])}
+	route := newRoute(urlOf(address))
+	n := &node{address: address, singles: newSingles(urlOf(address), c.options.Dial, routed{route, c.transport[0]})}
 	options := []connect.ClientOption{
 		connect.WithCodec(messages.Codec{}),
 		connect.WithInterceptors(c.options.states()),
@@ -260,7 +245,8 @@ func (c *Client) newNode(address string) *node {
 		connect.WithAcceptCompression("gzip", nil, nil), // nodes are near: compressing costs more than it saves
 	}
 	for _, t := range c.transport {
-		h := &http.Client{Transport: unaries{n.singles, wholeFrames{t}}}
+		shared := routed{route, t}
+		h := newHTTPClient(unaries{n.singles, wholeFrames{shared}})
 		l := &lane{
 			tasks:   messagesconnect.NewTasksClient(h, urlOf(address), options...),
 			objects: messagesconnect.NewObjectsClient(h, urlOf(address), options...),
@@ -269,6 +255,9 @@ func (c *Client) newNode(address string) *node {
 			flows:   messagesconnect.NewWorkflowsClient(h, urlOf(address), options...),
 			compose: messagesconnect.NewComposeClient(h, urlOf(address), options...),
 			tables:  messagesconnect.NewTablesClient(h, urlOf(address), options...),
+
+			shared:  shared,
+			answers: messagesconnect.NewWorkflowsClient(newHTTPClient(shared), urlOf(address), options...),
 		}
 		l.convoys.open, l.convoys.closed = l.tasks.Stream, c.options.Apart
 		n.lanes = append(n.lanes, l)

@@ -365,3 +365,22 @@ func TestARequestsOwnTimeoutEndsItsTries(t *testing.T) {
 		t.Errorf("after %v: %v", took, err)
 	}
 }
+
+func TestWatchSkipsHeartbeats(t *testing.T) {
+	n := newNetwork()
+	n.put("q", &messages.Object{Name: "q", Status: "one"})
+	n.heartbeats = true
+	var seen []string
+	for response, err := range connectTo(t, client.Options{}, start(t, n)).Watch(within(t, time.Minute), messages.Kind_KIND_QUEUE, "q") {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if seen = append(seen, response.Object.Status); len(seen) == 2 {
+			break
+		}
+		n.put("q", &messages.Object{Name: "q", Status: "two"})
+	}
+	if strings.Join(seen, " ") != "one two" {
+		t.Errorf("saw %v", seen)
+	}
+}

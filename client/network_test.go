@@ -27,6 +27,9 @@ type network struct {
 	objects map[string]*messages.Object
 	changed chan struct{}
 	foreign bool // its nodes do not speak HTTP/1.1
+
+	http1Only  bool // its nodes do not speak HTTP/2
+	heartbeats bool // Watch repeats each response
 }
 
 func newNetwork() *network {
@@ -102,7 +105,7 @@ func serveOn(n *network, listener net.Listener) *node {
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) { s.asked.Add(1) })
 	server := &http.Server{Handler: s.notice(mux), Protocols: new(http.Protocols)}
 	server.Protocols.SetHTTP1(!n.foreign)
-	server.Protocols.SetUnencryptedHTTP2(true)
+	server.Protocols.SetUnencryptedHTTP2(!n.http1Only)
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = server.Serve(listener) }()
 	s.kill = sync.OnceFunc(func() { _ = server.Close(); <-ended })
@@ -244,6 +247,9 @@ func (o objects) Watch(ctx context.Context, r *connect.Request[messages.GetReque
 		}
 		if err := stream.Send(&messages.ObjectResponse{Object: object}); err != nil {
 			return err
+		}
+		if o.network.heartbeats {
+			_ = stream.Send(&messages.ObjectResponse{Object: object}) // the next Send fails too
 		}
 		select {
 		case <-changed:

@@ -35,9 +35,12 @@ func urlOf(address string) string {
 		if u, err := url.Parse(address); err == nil && strings.HasPrefix(u.Path+"/", "/ui/") {
 			return u.Scheme + "://" + u.Host
 		}
+		if u, err := url.Parse(address); err == nil && strings.HasSuffix(strings.TrimRight(u.Path, "/"), "/ui") {
+			return u.Scheme + "://" + u.Host + strings.TrimSuffix(strings.TrimRight(u.EscapedPath(), "/"), "/ui") // below a path prefix
+		}
 		return strings.TrimRight(address, "/")
 	}
-	return "http://" + address
+	return "http://" + strings.TrimRight(address, "/")
 }
 
 // node gives the node in use.

@@ -136,9 +136,11 @@ func (c *Client) watchOnce(ctx context.Context, kind messages.Kind, name string,
 		return false, err
 	}
 	defer stream.Close()
-	for {
-		if !yield(stream.Msg(), nil) {
-			return false, nil
+	for last := (*messages.ObjectResponse)(nil); ; {
+		if !proto.Equal(last, stream.Msg()) { // a heartbeat repeats the last response
+			if last = proto.CloneOf(stream.Msg()); !yield(stream.Msg(), nil) {
+				return false, nil
+			}
 		}
 		if !stream.Receive() {
 			err := restored(stream.Err())

@@ -19,6 +19,9 @@ const (
 	mostPause  = time.Second
 )
 
+// opReach is the operation in errors that report that no node could be reached.
+const opReach = "reach the network at"
+
 // do carries out a request, on the next node when one fails, until it is
 // answered for good, the context ends, or patience does.
 func do[T any](ctx context.Context, c *Client, try func(ctx context.Context, to *lane) (T, error)) (T, error) {
@@ -115,7 +118,7 @@ func (t *tries) pause(ctx context.Context, err error) error {
 	wait := t.waiting/2 + rand.N(t.waiting)
 	if most := t.patience(ctx); most > 0 {
 		left := most - time.Since(t.since)
-		if left <= 0 {
+		if left <= 0 || outlasts(err, left) {
 			return t.final(ctx, err)
 		}
 		wait = min(wait, left) // the last try is when patience ends, not a pause later
@@ -137,11 +140,19 @@ func (t *tries) pause(ctx context.Context, err error) error {
 	return nil
 }
 
-// elsewhere says whether a node refused for want of room of its own, and another may have some.
-// What has a subject, a socket's mailbox or a disk, is as full for all nodes.
+// outlasts reports whether a proxy asked for a pause longer than the time that is left.
+func outlasts(err error, left time.Duration) bool {
+	var e *proxyError
+	return errors.As(err, &e) && e.err.RetryAfter > left
+}
+
+// elsewhere reports whether another address may accept a rejected request: this node has no
+// capacity, or the address does not lead to a node. What has a subject, a socket's mailbox or a
+// disk, is as full for all nodes.
 func (t *tries) elsewhere(ctx context.Context, err error) bool {
 	var e *messages.Error
-	if ctx.Err() != nil || !errors.As(err, &e) || e.Kind != messages.ErrorKind_EXHAUSTED || e.Subject != "" || e.RetryAfter == 0 {
+	nodeFull := errors.As(err, &e) && e.Kind == messages.ErrorKind_EXHAUSTED && e.Subject == "" && e.RetryAfter != 0
+	if ctx.Err() != nil || !nodeFull && !rejectedByProxy(err) {
 		return false
 	}
 	t.full++
@@ -182,7 +193,7 @@ func (t *tries) final(ctx context.Context, err error) error {
 	case known:
 		return e
 	default:
-		return messages.Errorf(messages.Unavailable, "reach the network at", strings.Join(t.c.known(), ", "), "no node answers: %v", err).
+		return messages.Errorf(messages.Unavailable, opReach, strings.Join(t.c.known(), ", "), "no node answers: %v", err).
 			WithHint("see whether a node runs there")
 	}
 }
@@ -226,7 +237,7 @@ func restored(err error) error {
 	switch {
 	case wire.Code() == connect.CodeUnknown:
 		return err
-	case !connect.IsWireError(err) && wire.Code() != connect.CodeResourceExhausted && wire.Code() != connect.CodeInvalidArgument:
+	case !connect.IsWireError(err) && wire.Code() != connect.CodeResourceExhausted:
 		return err // the connection's error, not an answer; but a message over a limit stays over it
 	}
 	return &messages.Error{Kind: kindOf(wire.Code()), Reason: wire.Message()}

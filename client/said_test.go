@@ -25,7 +25,8 @@ func TestWhatANodeSaysIsToldBeforeThatAnotherIsDown(t *testing.T) {
 }
 
 func TestTheAddressOfTheWebUIIsThatOfItsNode(t *testing.T) {
-	for given, want := range map[string]string{"http://a:1/ui/calls?x": "http://a:1", "http://ui/flow/": "http://ui/flow"} {
+	for given, want := range map[string]string{"http://a:1/ui/calls?x": "http://a:1", "http://ui/flow/": "http://ui/flow",
+		"https://a/flow/ui/?x": "https://a/flow", "a:1/flow/": "http://a:1/flow"} {
 		if got := urlOf(given); got != want {
 			t.Errorf("%s is read as %s", given, got)
 		}

@@ -39,6 +39,9 @@ type Answer struct {
 // the next, and sends again, under the same keys, what has no answer yet. Send
 // and Receive may be used by two goroutines at once; whoever sends more than
 // MaxUnanswered requests must receive meanwhile.
+//
+// Behind a proxy that does not forward streams, each call is a request of its own. At most 100
+// are in flight, and they can be accepted in any order.
 type Stream struct {
 	client *Client
 	ctx    context.Context
@@ -168,6 +171,10 @@ func (s *Stream) run() {
 		if err == nil {
 			answered, err = s.session(n.lane())
 			if err == nil {
+				return
+			}
+			if connect.CodeOf(err) == connect.CodeUnimplemented {
+				s.fail(s.sendSeparately())
 				return
 			}
 			if answered {
@@ -337,12 +344,17 @@ func (s *Stream) answered(m *messages.StreamResponse) error {
 		s.nudge()
 		return nil
 	}
-	delete(s.pending, m.Tag)
-	s.answers <- Answer{Tag: m.Tag, Call: m.Call, Err: err}
+	s.deliver(Answer{Tag: m.Tag, Call: m.Call, Err: err})
+	return nil
+}
+
+// deliver passes a request's final answer to Receive. s.mu is held.
+func (s *Stream) deliver(a Answer) {
+	delete(s.pending, a.Tag)
+	s.answers <- a
 	if s.closed && len(s.pending) == 0 {
 		s.nudge()
 	}
-	return nil
 }
 
 // patient says whether a request that was put off may be sent once more.

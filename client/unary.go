@@ -21,7 +21,7 @@ type unaries struct {
 }
 
 func (u unaries) RoundTrip(r *http.Request) (*http.Response, error) {
-	if u.singles == nil || !goesSingle(r) {
+	if u.singles == nil || !goesSingle(r) || isRedirected(r) {
 		return u.shared.RoundTrip(r)
 	}
 	c, ok := u.singles.take()

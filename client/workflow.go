@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"errors"
+	"net/http/httptrace"
 	"reflect"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -47,14 +49,6 @@ func Workflow(root *tree.Part, given ...any) (*messages.RunRequest, error) {
 // Invalid (the tree, or there is nothing to run), Conflict (it has not ended), Exhausted (the
 // mailbox that it begins with is full), Unavailable.
 func (c *Client) Rerun(ctx context.Context, m *messages.RerunRequest) (*messages.SubmitResponse, error) {
-	if m.Key == "" {
-		key, err := NewKey()
-		if err != nil {
-			return nil, err
-		}
-		m = proto.CloneOf(m)
-		m.Key = key
-	}
 	response, err := Ask(ctx, c, messagesconnect.WorkflowsClient.Rerun, m)
 	c.wrote(response.GetPosition())
 	return response, err
@@ -78,10 +72,30 @@ func (c *Client) ResumeWorkflow(ctx context.Context, id string) (*messages.CallI
 // Answer answers an event that a workflow waits for, or refuses it. Errors: NotFound, Conflict
 // (it does not wait for that event, or several parts do and Path names none), Invalid,
 // Unavailable (it may have been answered: look before asking again).
+//
+// An answer has no key, so a second one could answer the next event of the same name. Answer
+// therefore resends only a request that certainly had no effect.
 func (c *Client) Answer(ctx context.Context, m *messages.AnswerRequest) (*messages.CallInfo, error) {
-	return c.steer(ctx, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
-		return to.flows.Answer(ctx, connect.NewRequest(m))
+	var lost error
+	info, err := do(ctx, c, func(ctx context.Context, to *lane) (*messages.CallInfo, error) {
+		if _, err := to.shared.support(ctx, to.shared.over); err != nil { // keeps the probe out of the trace
+			return nil, err
+		}
+		var written atomic.Bool
+		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { written.Store(true) }})
+		info, err := answer(to.answers.Answer(traced, connect.NewRequest(m)))
+		if cause := restored(err); err != nil && written.Load() && tryAgain(ctx, cause) && !errors.Is(cause, messages.NotLeader) && !throttledByProxy(cause) {
+			lost = cause
+			return nil, nil
+		}
+		return info, err
 	})
+	if lost != nil {
+		return nil, messages.Errorf(messages.Unavailable, "answer", "workflow "+m.Id, "the answer may or may not have been accepted: %v", lost).
+			WithHint("check `flowcli workflow show %s` before you answer again", m.Id)
+	}
+	c.wrote(info.GetPosition())
+	return info, err
 }
 
 func (c *Client) steer(ctx context.Context, ask func(context.Context, *lane) (*connect.Response[messages.CallInfo], error)) (*messages.CallInfo, error) {

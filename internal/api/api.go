@@ -135,7 +135,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths := newPaths()
 	errors := rpc.NewErrorMapper(config.Logger)
 	options := []connect.HandlerOption{
-		connect.WithInterceptors(errors, guard),
+		connect.WithInterceptors(errors, stream.Heartbeats(), guard),
 		connect.WithRequestGate(admission.RefuseOverload(running)),
 		connect.WithReadMaxBytes(MaxMessage),
 		connect.WithCodec(messages.Codec{}),
@@ -162,7 +162,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	}
 	known := guard.Identify(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux))))
 	return &API{
-		Handler:     onLargeStack(drained(letPages(config.Pages, config.hosts(), paths, guardBrowsers(config.hosts(), known), known))),
+		Handler:     onLargeStack(drained(reportProtocol(letPages(config.Pages, config.hosts(), paths, guardBrowsers(config, known), known)))),
 		guard:       guard,
 		tasks:       tasks,
 		connections: config.Connections,

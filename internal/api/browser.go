@@ -18,7 +18,8 @@ import (
 // Browsers send an Origin with each POST; under a name that is not the node's, only programs
 // send none, and they may use any name that leads here. With a GET a browser sends none
 // either, so that the name alone decides.
-func guardBrowsers(names func() []string, next http.Handler) http.Handler {
+func guardBrowsers(config Config, next http.Handler) http.Handler {
+	names := config.hosts()
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(refusePage))
 	protected := protection.Handler(next)
@@ -28,12 +29,34 @@ func guardBrowsers(names func() []string, next http.Handler) http.Handler {
 		switch {
 		case (reads || origin != "") && !ownHost(r.Host, names):
 			refuseHost(w, r)
+		case origin != "" && fromOwnPage(r, reads, config.Hosts):
+			next.ServeHTTP(w, r)
 		case reads && origin != "" && !sameHost(origin, r.Host): // protected lets what only reads pass
 			refusePage(w, r)
 		default:
 			protected.ServeHTTP(w, r)
 		}
 	})
+}
+
+// fromOwnPage recognizes the web UI behind a proxy that replaces the Host header, where Origin
+// and Host differ.
+//
+// Over HTTPS and on localhost the browser reports a same-origin request itself. Elsewhere the page
+// must be on a host named with --host. That could still be another port's page, so the request must
+// be one that a browser sends across origins only after a preflight, or whose response it hides.
+func fromOwnPage(r *http.Request, reads bool, hosts []string) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
+		return site == "same-origin"
+	}
+	origin, err := url.Parse(r.Header.Get("Origin"))
+	if err != nil || !slices.ContainsFunc(hosts, func(host string) bool { return host != "" && strings.EqualFold(host, origin.Hostname()) }) {
+		return false
+	}
+	if reads {
+		return strings.HasPrefix(r.URL.Path, uiPath)
+	}
+	return r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, servicesAt) && understood(r.Header.Get("Content-Type"))
 }
 
 func refusePage(w http.ResponseWriter, _ *http.Request) {

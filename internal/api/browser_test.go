@@ -27,7 +27,7 @@ func page(t *testing.T) fstest.MapFS {
 		}
 		return &fstest.MapFile{Data: []byte(b.String())}
 	}
-	return fstest.MapFS{"index.html.gz": packed("<title>flow</title>"), "assets/app-1.js.gz": packed("start()")}
+	return fstest.MapFS{"index.html.gz": packed(`<script src="./assets/app-1.js">`), "assets/app-1.js.gz": packed("start()")}
 }
 
 // ask sends a GET without following redirects.
@@ -77,10 +77,11 @@ func TestForeignPagesCannotReadByGet(t *testing.T) {
 
 func TestUIIsServedFromPackedFiles(t *testing.T) {
 	s := apitest.Serve(t, func(c *api.Config) { c.UI = page(t) })
-	for _, path := range []string{"/ui/", "/ui/calls/1?tab=log", "/ui/assets/app-1.js"} {
+	for path, want := range map[string]string{"/ui/": `<script src="./assets/app-1.js">`,
+		"/ui/calls/1?tab=a/b": `<script src="./../assets/app-1.js">`, "/ui/assets/app-1.js": "start()"} {
 		for _, accepts := range []string{"gzip, br", "identity"} {
 			status, header, text := ask(s, path, "", "Accept-Encoding", accepts)
-			if packed := header.Get("Content-Encoding") == "gzip"; packed != (accepts != "identity") {
+			if packed := header.Get("Content-Encoding") == "gzip"; packed != (accepts != "identity" && strings.Contains(path, "assets")) {
 				t.Errorf("%s for %s is packed: %v", path, accepts, packed)
 			} else if packed {
 				reader, err := gzip.NewReader(strings.NewReader(text))
@@ -90,10 +91,6 @@ func TestUIIsServedFromPackedFiles(t *testing.T) {
 				whole, _ := io.ReadAll(reader)
 				text = string(whole)
 			}
-			want := "<title>flow</title>"
-			if strings.Contains(path, "assets") {
-				want = "start()"
-			}
 			if status != 200 || text != want || header.Get("X-Content-Type-Options") != "nosniff" || !strings.Contains(header.Get("Content-Security-Policy"), "default-src 'none'") {
 				t.Errorf("%s: %d %q %v", path, status, text, header)
 			}
@@ -102,7 +99,7 @@ func TestUIIsServedFromPackedFiles(t *testing.T) {
 	if status, _, text := ask(s, "/ui/assets/app-0.js", ""); status != 404 || !strings.Contains(text, "load the page again") {
 		t.Errorf("a file of another version: %d %s", status, text)
 	}
-	if status, header, _ := ask(s, "/", "", "Accept", "text/html,*/*"); status != 302 || header.Get("Location") != "/ui/" {
+	if status, header, _ := ask(s, "/", "", "Accept", "text/html,*/*"); status != 302 || header.Get("Location") != "ui/" {
 		t.Errorf("a browser at /: %d %v", status, header)
 	}
 	if status, _, text := ask(s, "/", "", "Accept", "*/*"); status != 200 || !strings.Contains(text, "This is node") {
@@ -117,5 +114,36 @@ func TestUICanBeLeftOut(t *testing.T) {
 	}
 	if status, _, _ := ask(s, "/", "", "Accept", "text/html"); status != 200 {
 		t.Errorf("a browser at /: %d", status)
+	}
+}
+
+// A plain proxy_pass replaces the Host header with the node's address, so Origin differs from it.
+func TestOwnPageIsRecognizedBehindAProxy(t *testing.T) {
+	s := apitest.Serve(t, func(c *api.Config) { c.Hosts, c.UI = []string{"flow.example.com"}, page(t) })
+	const script, method = "/ui/assets/app-1.js", "/flow.v1.Objects/GetNetwork"
+	for _, test := range []struct {
+		method, path, contentType, origin, site string
+		want                                    int
+	}{
+		{"GET", script, "", "https://any.example", "same-origin", 200},
+		{"POST", method, "application/json", "https://any.example", "same-origin", 200},
+		{"GET", script, "", "http://flow.example.com", "", 200},
+		{"POST", method, "application/json", "http://flow.example.com", "", 200},
+		{"GET", script, "", "http://any.example", "", 403},
+		{"POST", method, "application/json", "http://any.example", "", 403},
+		{"POST", method, "application/json", "https://flow.example.com:8443", "same-site", 403},
+		{"POST", method, "text/plain", "http://flow.example.com:8080", "", 403},
+		{"OPTIONS", method, "", "http://flow.example.com:8080", "", 405}, // a preflight fails
+		{"POST", "/shop/order", "application/json", "http://flow.example.com:8080", "", 403},
+		{"GET", "/shop/order", "", "http://flow.example.com:8080", "", 403},
+	} {
+		request, err := http.NewRequestWithContext(s.Within(), test.method, s.URL+test.path, strings.NewReader("{}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header = http.Header{"Content-Type": {test.contentType}, "Origin": {test.origin}, "Sec-Fetch-Site": {test.site}}
+		if got, _, text := s.Send(request); got != test.want {
+			t.Errorf("%+v: status %d: %s", test, got, text)
+		}
 	}
 }

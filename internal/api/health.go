@@ -8,6 +8,17 @@ import (
 	"github.com/elasticcode/flow/internal/api/guard"
 )
 
+// reportProtocol tells clients of /healthz which HTTP version reached the node. A proxy that
+// translates HTTP/2 to HTTP/1.1 cannot forward a bidirectional stream.
+func reportProtocol(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/healthz" {
+			w.Header().Set("Flow-Protocol", r.Proto)
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 // addHealth adds what people and supervisors ask a node with plain GETs.
 func addHealth(paths *paths, config Config) {
 	paths.get("/healthz", func(w http.ResponseWriter, r *http.Request) {
@@ -33,7 +44,7 @@ func addHealth(paths *paths, config Config) {
 	})
 	paths.get("/", func(w http.ResponseWriter, r *http.Request) {
 		if config.UI != nil && wantsPage(r) {
-			http.Redirect(w, r, uiPath, http.StatusFound)
+			redirectToUI(w, r)
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
+	"net/url"
 	"path"
 	"strings"
 	"time"
@@ -35,7 +36,14 @@ type uiFiles struct{ files fs.FS }
 func addUI(paths *paths, files fs.FS) {
 	if files != nil {
 		paths.get(uiPath, uiFiles{files}.serve)
+		paths.mux.HandleFunc("GET /ui", redirectToUI)
 	}
+}
+
+// redirectToUI redirects "/" and "/ui". The location is relative, so it keeps a proxy's path prefix.
+func redirectToUI(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Location", (&url.URL{Path: "ui/", RawQuery: r.URL.RawQuery}).String())
+	w.WriteHeader(http.StatusFound)
 }
 
 func (u uiFiles) serve(w http.ResponseWriter, r *http.Request) {
@@ -60,11 +68,16 @@ func (u uiFiles) serve(w http.ResponseWriter, r *http.Request) {
 	} else {
 		w.Header().Set("Cache-Control", "no-cache")
 	}
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+	if asset && strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
 	} else if packed, err = unpacked(packed); err != nil {
 		http.Error(w, "the web UI's file cannot be unpacked: "+err.Error(), http.StatusInternalServerError)
 		return
+	}
+	if !asset {
+		// The page links its assets relatively, because a proxy may add a path prefix.
+		up := strings.Repeat("../", strings.Count(strings.TrimPrefix(r.URL.EscapedPath(), uiPath), "/"))
+		packed = bytes.ReplaceAll(packed, []byte(`"./`+uiAssets), []byte(`"./`+up+uiAssets))
 	}
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(packed))
 }

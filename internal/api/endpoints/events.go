@@ -143,8 +143,12 @@ func (p *pieces) message(flags byte, text []byte) {
 // statuses are those of refusals that a stream tells of in its only message.
 var statuses = map[string]int{"not_found": http.StatusNotFound, "invalid_argument": http.StatusBadRequest, "permission_denied": http.StatusForbidden, "unauthenticated": http.StatusUnauthorized}
 
-// event sends one; a print without text only opens the stream.
+// event sends one. A print without text opens the stream, or is a heartbeat and becomes a comment.
 func (p *pieces) event(name, id, data string) {
+	var text strings.Builder
+	if p.begun && name == "print" && data == "" {
+		text.WriteString(":\n")
+	}
 	if !p.begun {
 		p.begun = true
 		p.client.Header().Set("Content-Type", eventStream)
@@ -153,7 +157,6 @@ func (p *pieces) event(name, id, data string) {
 		p.client.Header().Set(callHeader, p.call)
 		p.client.WriteHeader(http.StatusOK)
 	}
-	var text strings.Builder
 	if data != "" || name != "print" {
 		fmt.Fprintf(&text, "event: %s\n", name)
 		if id != "" {
