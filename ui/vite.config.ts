@@ -31,7 +31,7 @@ const groups = [
 ];
 
 export default defineConfig({
-  base: "/ui/",
+  base: "./", // a proxy may serve the UI below any path prefix
   plugins: [react(), packed()],
   worker: { format: "es" },
   build: {

@@ -1,7 +1,8 @@
 import { useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent } from "react";
+import { prefix } from "./api/base";
 
 /** Everything that a view shows stands in its address: Back works, and a link shows the same to others. */
-const base = "/ui";
+const base = `${prefix}/ui`;
 
 /** Place is where one is: a path below /ui, and what was chosen there. */
 export interface Place {

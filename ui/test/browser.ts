@@ -14,8 +14,8 @@ export function program(): string | undefined {
 }
 
 /** open starts a browser without a window. As root, Chromium runs only without its sandbox: it sees our own pages alone. */
-export async function open(): Promise<Browser> {
+export async function open(...flags: string[]): Promise<Browser> {
   const executablePath = program();
   if (!executablePath) throw new Error("there is no chromium on this machine");
-  return chromium.launch({ executablePath, headless: true, args: ["--disable-gpu", "--disable-quic", ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
+  return chromium.launch({ executablePath, headless: true, args: ["--disable-gpu", "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
 }

@@ -35,6 +35,21 @@ test("a closed network asks who one is, offers what they may, and lets them out"
   await page.context().close();
 });
 
+test("a new tab needs no password after the only tab was reloaded", async () => {
+  const page = await visitor.visit(`${network.url}/ui/`);
+  await page.getByRole("heading", { name: "Log in" }).waitFor();
+  await page.getByLabel("Name").fill("ann");
+  await page.getByLabel("Password").fill("correct horse");
+  await page.getByRole("button", { name: "Log in" }).click();
+  await page.locator(".who summary", { hasText: "ann" }).waitFor();
+  await page.reload();
+  await page.locator(".who summary", { hasText: "ann" }).waitFor();
+  const other = await page.context().newPage();
+  await other.goto(`${network.url}/ui/queues`);
+  await other.getByRole("heading", { name: "parcels" }).waitFor();
+  await page.context().close();
+});
+
 async function logsInByCode(): Promise<void> {
   const { token } = await network.ask("Access/Login", { user: "ann", password: "correct horse" });
   const headers = { "Content-Type": "application/json", Authorization: `Bearer ${token}` };

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Methods } from "../src/api/messages.js";
 
-const binaries = resolve(process.cwd(), "../bin");
+export const binaries = resolve(process.cwd(), "../bin");
 
 /** What the processors of a test network run. */
 const code: Record<string, string> = {
@@ -217,7 +217,7 @@ export async function until(what: string, holds: () => Promise<boolean>, limit =
 }
 
 /** freePort gives a port that has two free ones behind it. */
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   for (;;) {
     const port = 20_000 + Math.floor(Math.random() * 10_000);
     if ((await Promise.all([port, port + 1, port + 2].map(isFree))).every(Boolean)) return port;

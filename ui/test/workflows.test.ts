@@ -34,10 +34,30 @@ test("a workflow is answered, and goes on before one's eyes", async () => {
   await page.getByRole("row", { name: /media.publish not begun/ }).waitFor();
   await page.getByRole("row", { name: /pipeline premiere waiting/ }).waitFor();
   await page.getByRole("button", { name: "Answer…" }).click();
-  await page.getByLabel("Answer, as JSON").fill('{"by": "ada"}');
-  await page.getByRole("button", { name: "Answer", exact: true }).click();
+  await page.getByLabel("Value to approve with").fill('{"by": "ada"}');
+  await page.getByRole("button", { name: "Approve", exact: true }).click();
   await page.getByRole("row", { name: /media.publish finished/ }).waitFor();
   assert.equal((await call(sent.awaiting)).state, "finished");
+  await visitor.done(page);
+});
+
+test("a reason for rejecting never approves, and Enter decides nothing", async () => {
+  const { id = "" } = await network.ask("Tasks/Submit", { workflow: '{"event": "refund"}', data: '{"order": 4711, "amount": 250}' });
+  const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
+  const decisions: unknown[] = [];
+  page.on("request", (request) => request.url().endsWith("Workflows/Answer") && decisions.push(request.postDataJSON()));
+  await page.getByRole("button", { name: "Answer…" }).click();
+  await page.getByRole("dialog").getByText("4711").waitFor();
+  assert.deepEqual(await page.locator("dialog footer button").allTextContents(), ["Cancel", "Reject", "Approve"]);
+  await page.keyboard.press("Enter");
+  const reason = page.getByLabel("Reason for rejecting");
+  await reason.press("Enter");
+  await reason.fill("too expensive");
+  await reason.press("Enter");
+  assert.ok(await page.getByRole("button", { name: "Approve" }).isDisabled());
+  await page.getByRole("button", { name: "Reject", exact: true }).dblclick();
+  await until("it has failed", async () => (await call(id)).state === "failed");
+  assert.deepEqual(decisions, [{ id, event: "refund", path: "", refuse: true, reason: "too expensive" }]);
   await visitor.done(page);
 });
 
@@ -70,8 +90,8 @@ test("the members of a map are answered one by one", async () => {
   for (const [path, about, typed] of [["1.0", "2", "looks good"], ["0.0", "1", "7"]] as const) {
     await page.getByRole("row", { name: `${path} waiting` }).getByRole("button", { name: "Answer…" }).click();
     await page.getByRole("group", { name: "What is asked about" }).getByText(about, { exact: true }).waitFor();
-    await page.getByLabel("Answer, as JSON").fill(typed);
-    await page.getByRole("button", { name: "Answer", exact: true }).click();
+    await page.getByLabel("Value to approve with").fill(typed);
+    await page.getByRole("button", { name: "Approve", exact: true }).click();
   }
   await page.getByRole("row", { name: /map each.* finished .*2 finished/ }).waitFor();
   assert.equal((await call(id)).result, '[7,"looks good"]');

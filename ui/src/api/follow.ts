@@ -1,5 +1,6 @@
-import type { LogPiece } from "./messages";
-import { bearer, refusal } from "./ask";
+import type { FollowRequest, LogPiece } from "./messages";
+import { bearer, read, refusal, told } from "./ask";
+import { prefix } from "./base";
 import { token } from "./session";
 
 /** Frames of a Connect stream have a byte of flags and four of length before them. */
@@ -7,19 +8,37 @@ const head = 5;
 /** The last frame has this flag, and an error if there is one. */
 const last = 2;
 
-/** follow gives what a call prints as it comes, and ends when the call has ended. */
+const reconnectAfter = 1000;
+
+/** follow yields what a call prints, until the call has ended. It resumes a stream that breaks after it has begun. */
 export async function* follow(id: string, signal: AbortSignal): AsyncGenerator<LogPiece> {
-  const body = new TextEncoder().encode(JSON.stringify({ id }));
+  const request: FollowRequest = { id };
+  for (;;) {
+    try {
+      for await (const piece of stream(request, signal)) {
+        if (piece.place) request.after = piece.place;
+        yield piece;
+        if (piece.call) return;
+      }
+    } catch (e) {
+      if (signal.aborted || !request.after || !told(e).passing) throw e;
+    }
+    await new Promise((resume) => setTimeout(resume, reconnectAfter));
+  }
+}
+
+async function* stream(request: FollowRequest, signal: AbortSignal): AsyncGenerator<LogPiece> {
+  const body = new TextEncoder().encode(JSON.stringify(request));
   const framed = new Uint8Array(head + body.length);
   new DataView(framed.buffer).setUint32(1, body.length);
   framed.set(body, head);
-  const response = await fetch("/flow.v1.Tasks/Follow", {
+  const response = await fetch(`${prefix}/flow.v1.Tasks/Follow`, {
     method: "POST",
     headers: { "Content-Type": "application/connect+json", "Connect-Protocol-Version": "1", ...bearer(token()) },
     body: framed,
     signal,
   });
-  if (!response.ok || !response.body) throw refusal(await response.text());
+  if (!response.body || !response.headers.get("Content-Type")?.startsWith("application/connect+")) throw refusal((await read(response)).text);
   for await (const { flags, text } of frames(response.body)) {
     if (flags & last) {
       const end = JSON.parse(text) as { error?: unknown };

@@ -1,11 +1,12 @@
 import { useSyncExternalStore } from "react";
+import { storageKey } from "./base";
 
 /**
  * Who one is on a closed network stands in a token. It lives in this tab's storage and in the
  * worker of the browser's tabs, which gives it to new ones: no cookie, since cookies of an address
  * go to each of its ports.
  */
-const place = "flow token";
+const place = storageKey("flow token");
 /** A login of a browser is good for so long: half a day of work. */
 export const loginLife = `${12 * 3_600_000}`;
 

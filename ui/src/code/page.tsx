@@ -18,7 +18,7 @@ import { addSlots } from "./slots";
 /** Code shows the processors: which commit runs, and whether a newer one has taken over on each node. */
 export function Code() {
   const name = usePlace().query.get("name") ?? "";
-  const live = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 200 }, 3000);
+  const live = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 3000);
   return (
     <section>
       <header className="title">

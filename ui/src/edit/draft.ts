@@ -2,6 +2,7 @@ import { useCallback, useEffect, useState } from "react";
 import type { Function as FunctionJSON, Seen } from "../api/messages";
 import type { Places } from "../flow/arrange";
 import { store } from "./store";
+import { storageKey } from "../api/base";
 
 /** Section is a part of a document, in the order in which its objects refer to those before. */
 export const sections = ["queues", "processors", "sockets", "plugs"] as const;
@@ -33,7 +34,7 @@ export interface Draft {
 }
 
 const empty: Draft = { changes: [], seen: [], places: {} };
-const kept = "flow draft";
+const kept = storageKey("flow draft");
 const mostSteps = 100;
 
 interface Steps {

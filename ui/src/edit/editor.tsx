@@ -16,6 +16,7 @@ import { Palette, takesOfChosen, type Chosen } from "./palette";
 import { Review } from "./review";
 import { EditSide } from "./side";
 import { YamlDialog } from "./yaml";
+import { storageKey } from "../api/base";
 
 /** Editor changes the flow: first in a draft, which nobody sees, and then in one step. */
 export default function Editor({ view, flow }: { view: string; flow: TopologyResponse }) {
@@ -126,8 +127,8 @@ export default function Editor({ view, flow }: { view: string; flow: TopologyRes
 
 /** useWayBack keeps the document that takes the last changes back, as long as this tab lives. */
 function useWayBack(): [string, (text: string) => void] {
-  const [way, setWay] = useState(sessionStorage.getItem("flow way back") ?? "");
-  return [way, (text) => (sessionStorage.setItem("flow way back", text), setWay(text))];
+  const [way, setWay] = useState(sessionStorage.getItem(storageKey("flow way back")) ?? "");
+  return [way, (text) => (sessionStorage.setItem(storageKey("flow way back"), text), setWay(text))];
 }
 
 /** Ctrl+Z and Ctrl+Shift+Z go through the draft, but not while one types. */

@@ -33,7 +33,7 @@ export async function takesOfChosen({ takes, task }: Chosen): Promise<string[]> 
 
 /** Palette has the functions of which sockets are made, by processor: those that are there, and those of a repository that one names. */
 export function Palette({ fresh, add, addProcessor }: { fresh: Change[]; add: (chosen: Chosen) => void; addProcessor: (gitrepo: string, module: string, functions: FunctionJSON[]) => void }) {
-  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 200 }, 5000);
+  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 5000);
   const [open, setOpen] = useState<string>();
   const names = (processors.data?.objects ?? []).map((o) => o.name ?? "");
   const first = open ?? fresh.at(-1)?.name ?? names[0];
@@ -71,7 +71,7 @@ function Group({ name, open, toggle, note, children }: { name: string; open: boo
 
 /** Tasks are the functions of a processor that is there. What one takes is asked for when it is chosen. */
 function Tasks({ processor, add }: { processor: string; add: (chosen: Chosen) => void }) {
-  const tasks = useLive("Objects/List", { kind: "KIND_TASK", filter: `processor=${processor}`, rows: 200 }, 10_000);
+  const tasks = useLive("Objects/List", { kind: "KIND_TASK", filter: `processor=${processor}` }, 10_000);
   return (tasks.data?.objects ?? []).map((task) => {
     const name = task.task?.function ?? "";
     return <Piece key={task.id} chosen={{ processor, function: name, task: task.id }} title={task.task?.doc ?? ""} add={add} />;

@@ -18,11 +18,11 @@ export function viewOf(query: URLSearchParams): TopologyRequest & { view: string
 /** Views chooses a connected flow, a processor or a queue. They are read when somebody comes near: the picture goes first. */
 export function Views({ query }: { query: URLSearchParams }) {
   const [wanted, setWanted] = useState(false);
-  const flows = useLive("Objects/ListFlows", wanted ? {} : undefined, 30_000).data?.flows ?? [];
-  const processors = useLive("Objects/List", wanted ? { kind: "KIND_PROCESSOR", rows: 200 } : undefined, 30_000).data?.objects ?? [];
-  const queues = useLive("Objects/List", wanted ? { kind: "KIND_QUEUE", rows: 200 } : undefined, 30_000).data?.objects ?? [];
+  const { flows = [], total } = useLive("Objects/ListFlows", wanted ? {} : undefined, 30_000).data ?? {};
+  const processors = useLive("Objects/List", wanted ? { kind: "KIND_PROCESSOR" } : undefined, 30_000).data?.objects ?? [];
+  const queues = useLive("Objects/List", wanted ? { kind: "KIND_QUEUE" } : undefined, 30_000).data?.objects ?? [];
   const groups = {
-    "Connected flows, the worst first": flows.map((f) => [`flow ${f.name}`, `${f.stuck ? "▲ " : ""}${f.name}: ${count(f.sockets, "socket")}${f.waiting ? `, ${count(f.waiting, "waits", "wait")}` : ""}`]),
+    [`Connected flows, the worst ${Number(total) > flows.length ? `${flows.length} of ${total}` : "first"}`]: flows.map((f) => [`flow ${f.name}`, `${f.stuck ? "▲ " : ""}${f.name}: ${count(f.sockets, "socket")}${f.waiting ? `, ${count(f.waiting, "waits", "wait")}` : ""}`]),
     Processors: processors.map(({ name }) => [`processor ${name}`, `processor ${name}`]),
     Queues: queues.map(({ name }) => [`queue ${name}`, `queue ${name}`]),
   };

@@ -36,8 +36,10 @@ async function find(text: string, signal: AbortSignal): Promise<Hit[]> {
     () => [],
   );
   const named = kinds.map(async ([kind, word, to]) => {
-    const { objects } = await ask("Objects/List", { kind, rows: 6, filter: `name=${text.split(",")[0]}` }, signal);
-    return (objects ?? []).map((object) => ({ kind: word, name: object.name ?? "", to: to(object.name ?? "") }));
+    const { objects = [], total } = await ask("Objects/List", { kind, rows: 6, filter: `name=${text.split(",")[0]}` }, signal);
+    const hits = objects.map((object) => ({ kind: word, name: object.name ?? "", to: to(object.name ?? "") }));
+    const hidden = Number(total ?? 0) - hits.length;
+    return hidden > 0 ? [...hits, { kind: word, name: `… and ${hidden.toLocaleString()} more`, to: to("") }] : hits;
   });
   const within = { kind: "calls with", name: text, to: href("/calls", { text }) };
   return [...(await Promise.all([call, keyed, ...named])).flat(), within];

@@ -65,7 +65,7 @@ function Commands({ close }: { close: () => void }) {
   ]);
   const [text, setText] = useState("");
   const [at, setAt] = useState(0);
-  const found = all.filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase())).slice(0, 16);
+  const found = all.filter(({ name }) => name.toLowerCase().includes(text.trim().toLowerCase()));
   const run = (i: number) => found[i] && (close(), found[i].run());
   return (
     <Dialog title="Commands" close={close}>

@@ -1,4 +1,5 @@
-import { post } from "../api/ask";
+import { post, type Answer } from "../api/ask";
+import type { ListRequest, ListResponse } from "../api/messages";
 
 /** Want is a question that a tab wants answered again and again. */
 export interface Want {
@@ -28,8 +29,8 @@ export interface Hello {
   who: string;
 }
 
-/** What a tab tells: all that it wants now, or that what it sees has changed. */
-export type Told = { wants: Want[] } | { now: true } | { hello: true } | { login: string };
+/** What a tab tells: all that it wants now, that what it sees has changed, the token it was loaded with, or a new login. */
+export type Told = { wants: Want[] } | { now: true } | { hello: string } | { login: string };
 
 export const keyOf = (want: Pick<Want, "method" | "body">): string => `${want.method} ${want.body}`;
 
@@ -55,6 +56,24 @@ const mostAtOnce = 2;
 const forgetAfter = 35_000;
 const tick = 250;
 
+const pageRows = 1000;
+
+/** fetchAnswer sends a question. For a list of objects without `rows` it reads every page. */
+async function fetchAnswer({ method, body, who }: Want, signal: AbortSignal): Promise<Answer> {
+  const request = method === "Objects/List" ? (JSON.parse(body) as ListRequest) : undefined;
+  if (!request || request.rows) return post(method, body, signal, who);
+  const objects: NonNullable<ListResponse["objects"]> = [];
+  let pageToken = "";
+  do {
+    const answer = await post(method, JSON.stringify({ ...request, rows: pageRows, pageToken }), signal, who);
+    if (!answer.ok) return answer;
+    const page = JSON.parse(answer.text) as ListResponse;
+    objects.push(...(page.objects ?? []));
+    pageToken = page.nextPageToken ?? "";
+  } while (pageToken);
+  return { ok: true, text: JSON.stringify({ objects }) };
+}
+
 /** Hub asks each question once, however many tabs want the answer. */
 export class Hub {
   private readonly questions = new Map<string, Question>();
@@ -71,6 +90,7 @@ export class Hub {
       if ("login" in told) {
         this.who = told.login;
       } else if ("hello" in told) {
+        this.who ||= told.hello; // reloading the only tab restarts the worker
         if (this.who) tell({ who: this.who });
       } else if ("now" in told) {
         for (const key of tab.keys) this.hurry(key);
@@ -125,7 +145,7 @@ export class Hub {
     this.asking++;
     let news: News;
     try {
-      const { ok, text } = await post(question.method, question.body, AbortSignal.timeout(35_000), question.who);
+      const { ok, text } = await fetchAnswer(question, AbortSignal.timeout(35_000));
       news = { key: keyOf(question), by: question.who, at: Date.now(), ok, text };
     } catch {
       news = { key: keyOf(question), by: question.who, at: Date.now(), lost: true };

@@ -33,7 +33,7 @@ function connect(): (told: Told) => void {
   if (typeof SharedWorker === "undefined") return new Hub().join(hear);
   const worker = new SharedWorker(trusted(workerURL), { type: "module", name: workerURL });
   worker.port.onmessage = (event: MessageEvent<News | Hello>) => hear(event.data);
-  if (!token()) worker.port.postMessage({ hello: true } satisfies Told);
+  worker.port.postMessage({ hello: token() } satisfies Told);
   return (told) => worker.port.postMessage(told);
 }
 

@@ -223,10 +223,10 @@ function Origin({ call }: { call: CallInfo }) {
 
 /** Run shows what came of the same beginning. */
 function Run({ run, of }: { run: string; of: string }) {
-  const live = useLive("Tasks/ListCalls", { tracking: run, ascend: true, rows: 100, results: true }, 2000);
+  const live = useLive("Tasks/ListCalls", { tracking: run, ascend: true, rows: 100, results: true, noTotal: true }, 2000);
   return (
     <Shown live={live}>
-      {(data) => <RunTable calls={data.calls ?? []} of={of} more={Number(data.total ?? 0) > 100 ? href("/calls", { run }) : undefined} />}
+      {(data) => <RunTable calls={data.calls ?? []} of={of} more={data.nextPageToken ? href("/calls", { run }) : undefined} />}
     </Shown>
   );
 }

@@ -179,7 +179,8 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
   );
 }
 
-function More({ request, token, found }: { request: ListCallsRequest; token: string | undefined; found: (calls: CallInfo[], token: string) => void }) {
+/** More loads the next page of a list of calls. */
+export function More({ request, token, found }: { request: ListCallsRequest; token: string | undefined; found: (calls: CallInfo[], token: string) => void }) {
   const [error, setError] = useState<Refusal>();
   const [busy, setBusy] = useState(false);
   if (!token) return null;

@@ -19,10 +19,10 @@ function rollOut({ id, name, status, processor }: ObjectJSON, deployments: Objec
 
 /** Now names what is going on beside the calls: code that rolls out or does not start, and schedules that leave ticks out. */
 export function Now() {
-  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 200 }, 5000).data?.objects ?? [];
+  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 5000).data?.objects ?? [];
   const schedules = useLive("Objects/ListSchedules", {}, 15_000).data?.schedules ?? [];
   const rolling = processors.some((p) => p.processor?.serving);
-  const deployments = useLive("Objects/List", rolling ? { kind: "KIND_DEPLOYMENT", rows: 1000 } : undefined, 5000).data?.objects ?? [];
+  const deployments = useLive("Objects/List", rolling ? { kind: "KIND_DEPLOYMENT" } : undefined, 5000).data?.objects ?? [];
   const news = [
     ...processors.filter((p) => p.processor?.serving || p.status === "failed").map((p) => ({ to: href("/code", { name: p.name }), text: rollOut(p, deployments) })),
     ...schedules.filter((s) => s.skipped && Date.now() - millis(s.last) < day).map((s) => ({ to: href("/schedules"), text: `${s.socket} has left out ${count(s.skipped, "tick")}` })),

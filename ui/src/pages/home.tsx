@@ -38,7 +38,7 @@ function Overview() {
       <Now />
       <div className="halves">
         <section className="card">
-          <Shown live={waiting}>{(data) => <Waiting data={data} asked={awaiting.data?.calls ?? []} />}</Shown>
+          <Shown live={waiting}>{(data) => <Waiting data={data} asked={awaiting.data?.calls ?? []} allAsked={Number(awaiting.data?.total ?? 0)} />}</Shown>
         </section>
         <section className="card">
           <Shown live={dead}>{(data) => <Failed data={data} since={since} />}</Shown>
@@ -71,11 +71,11 @@ function Overview() {
 
 const waits = (socket: FlowSocket): number => Number(socket.figures?.queued ?? 0) + Number(socket.figures?.atGate ?? 0);
 
-function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] }) {
+function Waiting({ data, asked, allAsked }: { data: TopologyResponse; asked: CallInfo[]; allAsked: number }) {
   const sockets = (data.sockets ?? []).toSorted((a, b) => waits(b) - waits(a));
   const network = useLive("Objects/GetNetwork", {}, 3000).data;
   const unknown = (network?.groups ?? []).filter((group) => silent(network, group)).map(({ group }) => group);
-  const total = sockets.reduce((sum, socket) => sum + waits(socket), 0) + asked.length;
+  const total = sockets.reduce((sum, socket) => sum + waits(socket), 0) + allAsked;
   const jams = new Set(sockets.filter((s) => s.oldest?.cause === "blocked").map((s) => jamBehind(s.name ?? "", sockets)));
   const others = Number(data.total ?? 0) - sockets.length;
   return (
@@ -129,10 +129,17 @@ function Waiting({ data, asked }: { data: TopologyResponse; asked: CallInfo[] })
           </li>
         ))}
       </ul>
+      {allAsked > asked.length && (
+        <p>
+          <Link to={href("/workflows", { state: "awaiting" })}>and {count(allAsked - asked.length, "more workflow")} awaiting approval</Link>
+        </p>
+      )}
       {others > 0 && <Link to={href("/flow", { as: "table", sort: "Wait" })}>and {count(others, "more socket")} where calls have waited for less long</Link>}
     </>
   );
 }
+
+const shownGroups = 8;
 
 function Failed({ data, since }: { data: DeadSummary; since: string }) {
   const groups = data.groups ?? [];
@@ -145,7 +152,7 @@ function Failed({ data, since }: { data: DeadSummary; since: string }) {
       </header>
       {count === 0 && <p className="muted">Calls that fail stay, so that they can be corrected and sent again.</p>}
       <ul className="causes">
-        {groups.slice(0, 8).map((group) => (
+        {groups.slice(0, shownGroups).map((group) => (
           <li key={group.call}>
             <Link className="figure" to={href("/dead", { since, type: group.type, socket: group.socket })}>
               {Number(group.count).toLocaleString()}
@@ -164,6 +171,7 @@ function Failed({ data, since }: { data: DeadSummary; since: string }) {
           </li>
         ))}
       </ul>
+      {groups.length > shownGroups && <Link to={href("/dead", { since })}>and {(groups.length - shownGroups).toLocaleString()} more</Link>}
     </>
   );
 }

@@ -25,9 +25,9 @@ export function Log({ id, over }: { id: string; over: boolean }) {
     const read = async () => {
       let now = new Map<number, string>();
       for await (const piece of follow(id, stop.signal)) {
-        if (piece.text) {
+        if (piece.text || piece.dropped) {
           const attempt = piece.attempt ?? 0;
-          now = new Map(now).set(attempt, ((now.get(attempt) ?? "") + piece.text).slice(-most));
+          now = new Map(now).set(attempt, ((now.get(attempt) ?? "") + (piece.dropped ? `\n[${piece.dropped} bytes skipped]\n` : "") + (piece.text ?? "")).slice(-most));
           setLogs(now);
         }
       }
@@ -43,6 +43,7 @@ export function Log({ id, over }: { id: string; over: boolean }) {
   return [...logs].map(([attempt, text]) => (
     <section key={attempt}>
       {logs.size > 1 && <h3>Attempt {attempt}</h3>}
+      {text.length === most && <p className="muted">Only the end of this log is shown. <code>flowcli task logs</code> prints all of it.</p>}
       <Long tail>{text}</Long>
     </section>
   ));

@@ -16,8 +16,8 @@ import { sure } from "../look/sure";
 export function Nodes() {
   const network = useLive("Objects/GetNetwork", {}, 3000);
   const closed = useLive("Access/WhoAmI", {}, 30_000).data?.access === "closed";
-  const placed = useLive("Objects/List", { kind: "KIND_DEPLOYMENT", rows: 1000 }, 3000);
-  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR", rows: 1000 }, 3000);
+  const placed = useLive("Objects/List", { kind: "KIND_DEPLOYMENT" }, 3000);
+  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 3000);
   return (
     <Shown live={network}>
       {(data) => (

@@ -12,12 +12,14 @@ import { useOnce } from "../live/once";
 import { count } from "../look/count";
 import { size } from "../look/size";
 import { QueueRow } from "./queue-row";
+import { useLimit } from "../look/limit";
 
 /** Queues shows what they hold, and who takes what is published to them. */
 export function Queues() {
   const name = usePlace().query.get("name") ?? "";
-  const queues = useLive("Objects/List", { kind: "KIND_QUEUE", rows: 200 }, 5000);
+  const queues = useLive("Objects/List", { kind: "KIND_QUEUE" }, 5000);
   const { live: flow } = useDrawn(name ? { queue: name } : {});
+  const [shown, more] = useLimit((queues.data?.objects ?? []).filter((queue) => !name || queue.name === name), 200);
   const some = Number(flow.data?.total ?? 0) > (flow.data?.sockets?.length ?? 0);
   return (
     <section>
@@ -33,11 +35,10 @@ export function Queues() {
         {(data) =>
           data.objects?.length ? (
             <div className={name ? "alone" : "pile"}>
-              {data.objects
-                .filter((queue) => !name || queue.name === name)
-                .map((queue) => (
-                  <Queue key={queue.id} queue={queue} sockets={flow.data?.sockets?.filter((s) => s.queue === queue.name)} some={some} />
-                ))}
+              {shown.map((queue) => (
+                <Queue key={queue.id} queue={queue} sockets={flow.data?.sockets?.filter((s) => s.queue === queue.name)} some={some} />
+              ))}
+              {more && <div className="more">{more}</div>}
             </div>
           ) : (
             <Empty title="There are no queues yet">
@@ -131,7 +132,7 @@ function Publish({ queue, close }: { queue: ObjectJSON; close: () => void }) {
           Routing key: {queue.queue?.qtype === "topic" ? "words with dots between them, which sockets choose by patterns" : "the name of a socket, or its binding"}
           <input value={key} onChange={(event) => setKey(event.target.value)} autoFocus />
           <small className="preview" aria-live="polite">
-            {takers && (takers.sockets ? `Goes to ${count(takers.total, "socket")}: ${takers.sockets.map((s) => s.name).join(", ")}` : "No socket takes this key.")}
+            {takers && (takers.sockets ? `Goes to ${count(takers.total, "socket")}: ${takers.sockets.map((s) => s.name).join(", ")}${Number(takers.total) > takers.sockets.length ? ", …" : ""}` : "No socket takes this key.")}
           </small>
         </label>
       )}

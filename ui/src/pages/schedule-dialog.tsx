@@ -7,7 +7,7 @@ import { Ticks } from "./schedule-ticks";
 
 /** ScheduleDialog has a socket run by itself, or changes a schedule that there is. */
 export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => void }) {
-  const sockets = useLive("Objects/List", { kind: "KIND_SOCKET", rows: 300 }, 30_000);
+  const sockets = useLive("Objects/List", of ? undefined : { kind: "KIND_SOCKET" }, 30_000);
   const [name, setName] = useState(of?.socket ?? "");
   const [cron, setCron] = useState(of?.cron ?? "");
   const [timezone, setTimezone] = useState(() => (of ? (of.timezone ?? "") : Intl.DateTimeFormat().resolvedOptions().timeZone));

@@ -6,7 +6,7 @@ import { href, Link } from "../place";
 
 /** Secrets names the values that functions get and nobody is shown. */
 export function Secrets() {
-  const live = useLive("Objects/List", { kind: "KIND_SECRET", rows: 1000 }, 10_000);
+  const live = useLive("Objects/List", { kind: "KIND_SECRET" }, 10_000);
   return (
     <section>
       <header className="title">

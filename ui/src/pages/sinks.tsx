@@ -9,7 +9,7 @@ import { choose, usePlace } from "../place";
 
 /** Sinks shows where ended calls arrive outside of the network, and how far each of these places has got. */
 export function Sinks() {
-  const live = useLive("Objects/List", { kind: "KIND_SINK", rows: 200 }, 3000);
+  const live = useLive("Objects/List", { kind: "KIND_SINK" }, 3000);
   return (
     <section>
       <header className="title">

@@ -4,6 +4,7 @@ import { useLack } from "../look/act";
 import { Text } from "../look/text";
 import { State } from "../look/parts";
 import { lies, type Part } from "./tree";
+import { useLimit } from "../look/limit";
 
 const most = 20;
 
@@ -26,10 +27,11 @@ export function AnswerButton({ call, awaited, answer }: { call: CallInfo; awaite
 
 /** Asked has a row for each of the first events, with the button that answers it. */
 export function Asked({ call, of, depth, answer }: { call: CallInfo; of: Awaited[]; depth: number; answer: (awaited: Awaited) => void }) {
+  const [shown, more] = useLimit(of, most);
   const indent = { paddingInlineStart: `calc(var(--cell) + ${1.4 * depth}rem)` };
   return (
     <>
-      {of.slice(0, most).map((awaited) => (
+      {shown.map((awaited) => (
         <tr key={awaited.path ?? ""} className="member">
           <td className="part" style={indent}>
             <span className="kind">{awaited.path}</span>
@@ -46,10 +48,10 @@ export function Asked({ call, of, depth, answer }: { call: CallInfo; of: Awaited
           </td>
         </tr>
       ))}
-      {of.length > most && (
+      {more && (
         <tr className="member">
-          <td className="muted" style={indent} colSpan={6}>
-            and {(of.length - most).toLocaleString()} more wait
+          <td style={indent} colSpan={6}>
+            <div>{more}</div>
           </td>
         </tr>
       )}

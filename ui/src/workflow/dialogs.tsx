@@ -17,41 +17,46 @@ function asJSON(typed: string): string {
   }
 }
 
-/** AnswerDialog answers an event that a workflow waits for, or refuses it: then the part fails. */
+/** AnswerDialog approves an event that a workflow waits for, or rejects it, which fails the part. It is not a form, so Enter does neither. */
 export function AnswerDialog({ id, awaited, close }: { id: string; awaited: Awaited; close: () => void }) {
   const [data, setData] = useState("");
   const [reason, setReason] = useState("");
   const [error, setError] = useState<Refusal>();
+  const [busy, setBusy] = useState(false);
+  const rejecting = reason.trim() !== "";
   const question = useOnce("Workflows/GetQuestion", { id, event: awaited.event ?? "", path: awaited.path ?? "" });
   const answer = (refuse: boolean) => {
     setError(undefined);
+    setBusy(true);
     ask("Workflows/Answer", { id, event: awaited.event ?? "", path: awaited.path ?? "", ...(refuse ? { refuse, reason } : data.trim() ? { data: asJSON(data) } : {}) }).then(
       () => (refresh(), close()),
-      (e: unknown) => setError(told(e)),
+      (e: unknown) => (setError(told(e)), setBusy(false)),
     );
   };
   return (
-    <Dialog title={`Answer “${awaited.event}”`} close={close}>
+    <Dialog title={`Approve or reject “${awaited.event}”`} close={close}>
       <div className="question" role="group" aria-label="What is asked about">
         <span className="muted">What is asked about</span>
         {question.error ? <Problem error={question.error} /> : question.data ? <Value json={question.data.value === "null" ? undefined : question.data.value} /> : <span className="muted">…</span>}
       </div>
       <label>
-        Answer, as JSON or as words; it may be empty
+        Value to approve with, as JSON or text (optional)
         <textarea rows={3} spellCheck={false} value={data} onChange={(event) => setData(event.target.value)} autoFocus />
       </label>
       <label>
-        Or why not
+        Reason for rejecting (optional)
         <input value={reason} onChange={(event) => setReason(event.target.value)} placeholder="too expensive" />
       </label>
+      {rejecting && <p className="muted">Clear the reason to approve.</p>}
       {error && <Problem error={error} />}
+      {error?.passing && <p className="warn">Your decision may have been accepted. Check the workflow before you send it again.</p>}
       <footer>
         <button onClick={close}>Cancel</button>
-        <button className="danger" onClick={() => answer(true)}>
-          Refuse
+        <button className="danger" disabled={busy} onClick={() => answer(true)}>
+          Reject
         </button>
-        <button className="main" onClick={() => answer(false)}>
-          Answer
+        <button className="main" disabled={busy || rejecting} onClick={() => answer(false)}>
+          Approve
         </button>
       </footer>
     </Dialog>

@@ -1,6 +1,7 @@
-import type { ListCallsRequest } from "../api/messages";
+import { useState } from "react";
+import type { CallInfo, ListCallsRequest, ListCallsResponse } from "../api/messages";
 import { useLive } from "../live/live";
-import { CallTable } from "../pages/calls";
+import { CallTable, More } from "../pages/calls";
 import { Command, Empty, shellQuote, Shown } from "../look/parts";
 import { WithSocket } from "../look/with-socket";
 import { choose, usePlace } from "../place";
@@ -17,7 +18,8 @@ const views: [key: string, name: string, request: ListCallsRequest][] = [
 export function Workflows() {
   const state = usePlace().query.get("state") ?? "";
   const chosen = views.find(([key]) => key === state)?.[2] ?? {};
-  const live = useLive("Tasks/ListCalls", { workflows: true, rows: 100, results: true, ...chosen }, 2000);
+  const request: ListCallsRequest = { workflows: true, rows: 100, results: true, ...chosen };
+  const live = useLive("Tasks/ListCalls", request, 2000);
   const awaiting = useLive("Tasks/ListCalls", { awaiting: true, rows: 1 }, 3000);
   return (
     <section>
@@ -38,7 +40,7 @@ export function Workflows() {
       <Shown live={live} rows={8}>
         {(data) =>
           data.calls?.length ? (
-            <CallTable calls={data.calls} what="Workflow" />
+            <Pages key={state} request={request} first={data} />
           ) : state ? (
             <Empty title={state === "awaiting" ? "No workflow waits for an answer" : "No workflow is like that"}>
               <button onClick={() => choose({ state: "" })}>Show all workflows</button>
@@ -52,5 +54,25 @@ export function Workflows() {
         }
       </Shown>
     </section>
+  );
+}
+
+/** Pages shows the first page of a list and those that were loaded after it. */
+function Pages({ request, first }: { request: ListCallsRequest; first: ListCallsResponse }) {
+  // The list stops updating once it has a second page. New workflows would open a gap between the pages.
+  const [loaded, setLoaded] = useState<{ calls: CallInfo[]; next: string }>();
+  const calls = loaded?.calls ?? first.calls ?? [];
+  return (
+    <>
+      {loaded && (
+        <div className="above">
+          <button className="chip" onClick={() => setLoaded(undefined)}>
+            Resume live updates
+          </button>
+        </div>
+      )}
+      <CallTable calls={calls} what="Workflow" />
+      <More request={request} token={loaded?.next ?? first.nextPageToken} found={(page, next) => setLoaded({ calls: [...calls, ...page], next })} />
+    </>
   );
 }

@@ -1,6 +1,7 @@
 import { useState } from "react";
 import type { Awaited, CallInfo } from "../api/messages";
 import { useLive } from "../live/live";
+import { useOnce } from "../live/once";
 import { CallLink, ended, firstLine, isMember, Outcome } from "../look/call";
 import { count } from "../look/count";
 import { Shown, State } from "../look/parts";
@@ -13,27 +14,30 @@ import { outlineOf, stateOf, type Outline } from "./state";
 import { lies, membersOf, stepsOf, treeOf, under, type Part } from "./tree";
 
 const most = 1000;
+const shownMembers = 10;
 
 /** Tree shows the parts of a workflow as they run: what became of each, when, and for how long. */
 export function Tree({ call }: { call: CallInfo }) {
   const tracking = call.tracking ?? call.id ?? "";
   const every = ended(call.state) ? 15_000 : 1000;
-  const small = useLive("Tasks/ListCalls", { tracking, ascend: true, rows: 100, results: true }, every);
-  const large = Number(small.data?.total ?? 0) > 100;
-  // Of a large one, the first steps, and all that matters now: what failed, and what is under way.
-  const first = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: most } : undefined, every);
-  const failed = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, states: ["failed", "expired"] } : undefined, every);
-  const open = useLive("Tasks/ListCalls", large ? { tracking, ascend: true, rows: 100, unfinished: true } : undefined, every);
+  // The cost of these requests must not grow with the run. Counting its calls would read all of them.
+  const ofRun = { tracking, ascend: true, noTotal: true };
+  const small = useLive("Tasks/ListCalls", { ...ofRun, rows: 100, results: true }, every);
+  const large = !!small.data?.nextPageToken;
+  const failed = useLive("Tasks/ListCalls", large ? { ...ofRun, rows: 100, states: ["failed", "expired"] } : undefined, every);
+  const open = useLive("Tasks/ListCalls", large ? { ...ofRun, rows: 100, unfinished: true } : undefined, every);
   const root = treeOf(call);
-  // The node reads all steps for this. A question keeps its first pace, so one that has grown large is asked for by another name.
+  // Workflows of older releases have no counters, so a large one is polled less often. A request keeps its first interval, hence the other path.
   const told = useLive("Workflows/Get", root && small.data ? { id: call.id ?? "", path: large ? "root" : "" } : undefined, large ? Math.max(every, 5000) : every);
+  // Ended calls do not change. They are read again only when a part other than a map changes its state.
+  const stage = [call.state, ...(told.data?.parts ?? []).filter((part) => part.kind !== "map").map((part) => part.state)].join();
+  const first = useOnce("Tasks/ListCalls", large && told.data ? { ...ofRun, rows: most } : undefined, { anew: stage }).data;
   if (!root) return <Elsewhere call={call} />;
   return (
     <Shown live={small} rows={8}>
       {(data) => {
         const all = new Map<string, CallInfo>();
-        for (const page of [first.data, open.data, failed.data, data]) for (const step of page?.calls ?? []) all.set(step.id ?? "", step);
-        const total = Number(data.total ?? 0);
+        for (const calls of [first?.calls?.filter((step) => ended(step.state)), open.data?.calls, failed.data?.calls, data.calls]) for (const step of calls ?? []) all.set(step.id ?? "", step);
         return (
           <>
             {call.again && (
@@ -41,7 +45,11 @@ export function Tree({ call }: { call: CallInfo }) {
                 Run again as <CallLink id={call.again} />
               </p>
             )}
-            {total > most + 1 && <p className="muted">{total.toLocaleString()} steps and more have begun. Shown are the first {most.toLocaleString()}, what is under way, and what failed.</p>}
+            {large && (
+              <p className="muted">
+                This run is large. Counts cover all members, but times and rows come from a sample of its calls. <Link to={href("/calls", { run: tracking })}>Show all calls</Link>
+              </p>
+            )}
             <Parts call={call} root={root} outline={outlineOf(told.data?.parts ?? [])} steps={stepsOf(call.id ?? "", [...all.values()].sort((a, b) => millis(a.received) - millis(b.received)))} />
           </>
         );
@@ -138,6 +146,8 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
   const inner = own ? [own] : whole ? [whole] : under(part, steps);
   const awaited = part.kind === "event" ? call.awaits?.find((a) => (a.path ?? "") === part.path) : undefined;
   const asked = askedIn(call, part);
+  const counts = outline.counts.get(part.path);
+  const notable = members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => lies(a.path, member.path))));
   const state = stateOf(call, part, own, inner, outline);
   const begun = state !== "" && state !== "not begun" && state !== "skipped";
   return (
@@ -152,7 +162,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           <Bar of={inner} span={span} now={now} since={awaited ? millis(awaited.since) : undefined} />
         </td>
         <td className="wide">
-          {members.length > 0 ? <Members of={members} told={outline.counts.get(part.path)} /> : own ? <><CallLink id={own.id} /> <Outcome of={own} /></> : awaited ? <span className="warn">waits for somebody to answer “{awaited.event}”</span> : null}
+          {members.length > 0 || counts ? <Members of={members} told={counts} /> : own ? <><CallLink id={own.id} /> <Outcome of={own} /></> : awaited ? <span className="warn">waits for somebody to answer “{awaited.event}”</span> : null}
         </td>
         <td>
           {awaited && <AnswerButton call={call} awaited={awaited} answer={answer} />}
@@ -164,7 +174,7 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
         </td>
       </tr>
       <Asked call={call} of={asked} depth={depth + 1} answer={answer} />
-      {members.filter((member) => member.error || (member.state === "running" && !asked.some((a) => lies(a.path, member.path)))).slice(0, 10).map((member) => (
+      {notable.slice(0, shownMembers).map((member) => (
         <tr key={member.id} className="member">
           <td className="part" style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }}>
             <span className="kind">{member.path}</span>
@@ -181,6 +191,13 @@ function Row({ call, part, depth, outline, steps, span, now, answer, again }: Ro
           </td>
         </tr>
       ))}
+      {notable.length > shownMembers && (
+        <tr className="member">
+          <td style={{ paddingInlineStart: `calc(var(--cell) + ${1.4 * (depth + 1)}rem)` }} colSpan={6}>
+            <Link to={href("/calls", { run: call.tracking ?? call.id, state: "failed,expired,running" })}>Show all failed and running calls</Link>
+          </td>
+        </tr>
+      )}
     </>
   );
 }

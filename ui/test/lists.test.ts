@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
+import type { ListCallsRequest } from "../src/api/messages.js";
+import { until } from "./network.js";
+import { stage } from "./stage.js";
+
+const { network, visitor } = stage();
+
+/** visitWithoutWorker opens a page that polls by itself. Playwright does not see a shared worker's requests. */
+async function visitWithoutWorker(): Promise<Page> {
+  const page = await visitor.visit();
+  await page.addInitScript("delete globalThis.SharedWorker");
+  return page;
+}
+
+test("every waiting approval can be reached", async () => {
+  const { id = "" } = await network.ask("Tasks/Submit", { workflow: '{"map": {"pipeline": [{"event": "ok"}]}, "concurrency": 25}', data: JSON.stringify([...Array(25).keys()]) });
+  await Promise.all(Array.from({ length: 104 }, () => network.ask("Tasks/Submit", { workflow: '{"event": "ok"}' })));
+  await until("105 workflows wait", async () => (await network.ask("Tasks/ListCalls", { awaiting: true })).total === "105");
+  const page = await visitor.visit(`${network.url}/ui/`);
+  await page.getByRole("link", { name: "and 100 more workflows awaiting approval" }).click();
+  await page.getByRole("button", { name: "Show earlier ones" }).click();
+  await until("all are listed", async () => (await page.locator("table.calls tbody tr").count()) === 105);
+  await page.goto(`${network.url}/ui/calls/${id}`);
+  await page.getByRole("button", { name: "Show more (5 hidden)" }).click();
+  await until("all can be answered", async () => (await page.getByRole("button", { name: "Answer…" }).count()) === 25);
+  await visitor.done(page);
+});
+
+test("a list of objects has all its pages", async () => {
+  const page = await visitWithoutWorker();
+  await page.route("**/flow.v1.Objects/List", (route) => route.continue({ postData: { ...route.request().postDataJSON(), rows: 1 } }));
+  await page.goto(`${network.url}/ui/queues`);
+  for (const name of ["news", "orders", "parcels"]) await page.getByRole("heading", { name }).waitFor();
+  await visitor.done(page);
+});
+
+test("the page of a large workflow does not read its calls again and again", async () => {
+  const workflow = JSON.stringify({ pipeline: [{ map: "office.report" }, { event: "done" }] });
+  const { id = "" } = await network.ask("Tasks/Submit", { workflow, data: JSON.stringify([...Array(150).keys()]) });
+  await until("the map has finished", async () => !!(await network.ask("Tasks/GetCall", { id })).awaits?.length);
+  const page = await visitWithoutWorker();
+  const lists: ListCallsRequest[] = [];
+  page.on("request", (request) => request.url().endsWith("Tasks/ListCalls") && request.postDataJSON().tracking && lists.push(request.postDataJSON()));
+  await page.goto(`${network.url}/ui/calls/${id}`);
+  await page.getByRole("row", { name: /map office.report .*150 finished/ }).waitFor();
+  await until("the page has polled three times", async () => lists.filter((list) => list.unfinished).length >= 3 && lists.some(({ rows = 0 }) => rows > 100));
+  assert.deepEqual(lists.filter((list) => !list.noTotal), []);
+  assert.equal(lists.filter(({ rows = 0 }) => rows > 100).length, 1);
+  await visitor.done(page);
+});
