@@ -110,7 +110,7 @@ func (s *guarded) hold(want map[string]string, forms []string, ask func(form, to
 		for _, form := range forms {
 			before := s.proposals()
 			got := ask(form, who.token)
-			// The owner of a call is told that the token is too narrow, and not that there is no call.
+			// For a user's own call, the error names the token's limit instead of hiding the call.
 			if ownCall := who.column == "narrow" && got == "no" && want["narrow"] == "hidden"; got != want[who.column] && !ownCall {
 				s.T.Errorf("%s as %s: %s, want %s", who.name, form, got, want[who.column])
 			}

@@ -104,7 +104,7 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 }
 
 // checkOldPassword requires the current password from users who set or remove their own. Otherwise
-// whoever holds a token could replace it with a password. Admins are exempt, unless their token has
+// anyone with their token could replace it with a password. Admins are exempt, unless their token has
 // a fixed expiry.
 func (g *Guard) checkOldPassword(ctx context.Context, m *messages.UpdateRequest) error {
 	p := g.now()

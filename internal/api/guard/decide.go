@@ -66,8 +66,8 @@ func (g *Guard) hasSomewhere(ctx context.Context, who *identity, need access.Nee
 	if slices.ContainsFunc(need.Any, who.HasSomewhere) {
 		return nil
 	}
-	runsOwn := false // owners and the accounts of processors run sockets without a grant
 	if right == access.RunTask && who.TokenHasSomewhere(right) {
+		runsOwn := false // owners and the accounts of processors run sockets without a grant
 		err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 			mayRun := func(o *messages.Object) bool { return who.mayOn(view, o, right) }
 			found, _ := model.ListSeen(view, messages.Kind_KIND_SOCKET, model.Filter{}, mayRun, "", 1)

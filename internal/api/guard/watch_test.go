@@ -123,3 +123,17 @@ func TestTokenForAnUnknownPermissionIsNotUnlimited(t *testing.T) {
 		t.Errorf("the token is accepted for %+v", who.User)
 	}
 }
+
+func TestRevocationEndsAStreamWhoseMethodNeedsNoPermission(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := guardWithCall(func() {})
+		setPolicy(g, annsToken())
+		follow(g, func(stream context.Context) {
+			known(stream).asked.Store(nil) // as in Tasks/Stream and in a blocking Tasks/Run
+			setPolicy(g, nil)
+			if synctest.Wait(); !errors.Is(context.Cause(stream), messages.Denied) {
+				t.Errorf("after the revocation, the stream has the error %v", context.Cause(stream))
+			}
+		})
+	})
+}
