@@ -60,12 +60,7 @@ func (m *mask) event(e worker.Event) worker.Event {
 	switch e := e.(type) {
 	case *worker.Done:
 		e.Log = m.bytes(e.Log)
-		if f := e.Failure; f != nil {
-			f.Message, f.Traceback = m.replace.Replace(f.Message), m.replace.Replace(f.Traceback)
-			if m.inJSON(f.Args) {
-				f.Args = ""
-			}
-		}
+		m.failure(e.Failure)
 	case worker.Stray:
 		e.Error = string(m.bytes([]byte(e.Error)))
 		return e
@@ -74,6 +69,23 @@ func (m *mask) event(e worker.Event) worker.Event {
 		return e
 	}
 	return e
+}
+
+// failure masks an exception, its cause and its members. JSON that contains a secret is dropped.
+func (m *mask) failure(f *messages.Failure) {
+	if f == nil {
+		return
+	}
+	f.Message, f.Traceback = m.replace.Replace(f.Message), m.replace.Replace(f.Traceback)
+	for _, text := range []*string{&f.Args, &f.Attributes} {
+		if m.inJSON(*text) {
+			*text = ""
+		}
+	}
+	m.failure(f.Cause)
+	for _, member := range f.Members {
+		m.failure(member)
+	}
 }
 
 // printed masks what somebody reads while the function runs.

@@ -114,7 +114,7 @@ func (k *oSocket) inputs() (keys []string) {
 // ------------------------------------------------------------------ plugs
 
 func oFailure(m *messages.Complete, kind string) *messages.Failure {
-	return &messages.Failure{Type: cmp.Or(m.GetFailure().GetType(), kind), Message: m.GetFailure().GetMessage(), Bases: m.GetFailure().GetBases()}
+	return &messages.Failure{Type: cmp.Or(m.GetFailure().GetType(), kind), Message: m.GetFailure().GetMessage(), Bases: m.GetFailure().GetBases(), Members: m.GetFailure().GetMembers()}
 }
 
 // fire sends what a call's end sends, one message for each plug that it has.

@@ -62,7 +62,8 @@ func (o *oracle) final(k *oSocket, m *messages.Failure) bool {
 			return true
 		}
 	}
-	return false
+	retried := func(member *messages.Failure) bool { return !o.final(k, member) }
+	return o.level >= messages.LevelErrorDetails && len(m.Members) > 0 && !slices.ContainsFunc(m.Members, retried)
 }
 
 // ------------------------------------------------------------------ queues

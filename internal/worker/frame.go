@@ -274,10 +274,12 @@ func (d *Done) decode(body []byte) (err error) {
 	case messages.Outcome_EXCEPTION, messages.Outcome_BAD_RESULT, messages.Outcome_RELEASED:
 		classes := strings.SplitN(validText(texts[2]), "\n", 1+messages.MaxBases) // its own, and those that it is derived from
 		// There is no result: in its place stands after how many milliseconds to try again, if the function said so,
-		// and in a second line the arguments of the exception.
-		retry, args, _ := strings.Cut(validText(texts[0]), "\n")
+		// in a second line the arguments of the exception, and in a third its attributes, cause and members.
+		retry, more, _ := strings.Cut(validText(texts[0]), "\n")
+		args, details, _ := strings.Cut(more, "\n")
 		after, _ := strconv.ParseInt(retry, 10, 64)
 		d.Failure = &messages.Failure{RetryAfter: after, Args: args, Type: classes[0], Message: validText(texts[3]), Traceback: validText(texts[4]), Bases: classes[1:]}
+		addDetails(d.Failure, details)
 	default:
 		return fmt.Errorf("an answer with outcome %d", d.Outcome)
 	}

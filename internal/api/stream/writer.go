@@ -50,7 +50,7 @@ func (a *answer) made() *messages.StreamResponse {
 func weight(m *messages.StreamResponse) int {
 	const usual, event = 512, 384
 	c := m.GetCall()
-	n := usual + event*len(c.GetEvents()) + len(c.GetResult()) + len(c.GetOutput()) + len(c.GetLog()) + len(c.GetError().GetMessage()) + len(c.GetError().GetTraceback())
+	n := usual + event*len(c.GetEvents()) + len(c.GetResult()) + len(c.GetOutput()) + len(c.GetLog()) + len(c.GetError().GetMessage()) + len(c.GetError().GetTraceback()) + c.GetError().DetailsSize()
 	for _, value := range c.GetArguments().GetPositional() {
 		n += len(value)
 	}

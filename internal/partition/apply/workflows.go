@@ -49,7 +49,8 @@ func (ctx *Context) whyEnded(rec *call.Record) *messages.Failure {
 	f := &messages.Failure{Type: "cancelled", Message: "it was cancelled"}
 	if rec.Error != nil {
 		f = &messages.Failure{Type: rec.Error.Type, Message: rec.Error.Message, Traceback: rec.Error.Traceback, Bases: rec.Error.Bases,
-			Path: rec.Error.Path, Call: rec.Error.Call, Args: rec.Error.Args, Node: rec.Error.Node, Commit: rec.Error.Commit, Attempt: rec.Error.Attempt}
+			Path: rec.Error.Path, Call: rec.Error.Call, Args: rec.Error.Args, Node: rec.Error.Node, Commit: rec.Error.Commit, Attempt: rec.Error.Attempt,
+			Attributes: rec.Error.Attributes, Cause: rec.Error.Cause, Members: rec.Error.Members}
 	}
 	if len(rec.Workflow) > 0 && ctx.Partition.Level >= messages.LevelNested {
 		f.Path = rec.Step.Path // and not one of the tree that it answered with

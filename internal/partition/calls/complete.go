@@ -140,6 +140,9 @@ func failure(ctx *apply.Context, c *messages.Complete, kind string) *messages.Fa
 	if args := c.Failure.GetArgs(); ctx.Partition.Level >= messages.LevelStepOrigins && len(args) <= messages.MaxErrorArgs {
 		f.Args = args
 	}
+	if ctx.Partition.Level >= messages.LevelErrorDetails && c.Failure.DetailsSize() <= messages.MaxErrorDetails {
+		f.Attributes, f.Cause, f.Members = c.Failure.GetAttributes(), c.Failure.GetCause(), c.Failure.GetMembers()
+	}
 	if f.Type == "" {
 		f.Type = kind
 	}
@@ -250,8 +253,7 @@ func policy(ctx *apply.Context, k *socket.Socket, rec *call.Record) (retries, de
 
 // isFinal says whether an error is not tried again.
 func isFinal(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Failure) bool {
-	return slices.ContainsFunc(rec.GetStep().GetPolicy().GetNoRetry(), f.IsA) || slices.ContainsFunc(k.Config.NoRetry, f.IsA) ||
-		slices.ContainsFunc(ctx.Processor(k.Config.Processor).Config.GetNoRetry(), f.IsA)
+	return f.Matches(slices.Concat(rec.GetStep().GetPolicy().GetNoRetry(), k.Config.NoRetry, ctx.Processor(k.Config.Processor).Config.GetNoRetry()))
 }
 
 // Backoff is the delay in microseconds before the try that follows tries of

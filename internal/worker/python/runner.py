@@ -25,7 +25,7 @@ if sys.path[:1] != [HERE]:  # as with PYTHONSAFEPATH
 
 import flow_runner  # noqa: E402
 from flow_runner.environment import call_environment  # noqa: E402
-from flow_runner.failures import arguments as error_arguments, bounded, failure, retry_after  # noqa: E402
+from flow_runner.failures import bounded, details, failure, retry_after  # noqa: E402
 from flow_runner.functions import Module, is_coroutine  # noqa: E402
 from flow_runner.lending import LENT, TURN  # noqa: E402
 from flow_runner.live import Live  # noqa: E402
@@ -249,7 +249,7 @@ class Runner:
             return EXCEPTION, b"", (b"",) * 5
         if function and isinstance(error, AttributeError):
             function.explain_dict(error)
-        return EXCEPTION, retry_after(error) + error_arguments(error), failure(error, self.hello["max_traceback"]) + (b"", b"")
+        return EXCEPTION, retry_after(error) + details(error), failure(error, self.hello["max_traceback"]) + (b"", b"")
 
     def routed(self, result: bytes, routed: dict[str, dict]) -> tuple[bytes, ...]:
         plugs, output = (self.results.encode(routed[r], r) if routed.get(r) else b"" for r in ("plugs", "output"))

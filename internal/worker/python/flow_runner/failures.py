@@ -6,12 +6,18 @@ import json
 import os
 import sys
 import traceback
+from types import MemberDescriptorType
 
 OWN = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 LOOP = os.path.join(os.path.dirname(os.__file__), "asyncio", "")  # it calls the functions that are coroutines
 IMPORTS = (os.path.join(os.path.dirname(os.__file__), "importlib", ""), "<frozen importlib.")  # what loads the module
 MAX_ARGUMENTS = 4096  # bytes of JSON, as in messages/failure.go
 MAX_BASES = 16  # classes that an exception's own is derived from, as in messages/bounds.go
+MAX_DETAILS = 30 << 10  # bytes of JSON for attributes, cause and members; a node stores 32 KiB
+MAX_DEPTH = 4  # of causes, and of nested groups
+MAX_MEMBERS = 16  # of a group, beyond which only members of new types are kept
+# Attributes of built-in exceptions that are not in vars().
+BUILTIN_ATTRIBUTES = ("errno", "strerror", "filename", "filename2", "msg", "lineno", "offset", "text", "name", "encoding", "start", "end", "reason")
 
 
 def bounded(text: str, bound: int) -> bytes:
@@ -43,13 +49,79 @@ def retry_after(error: BaseException) -> bytes:
     return b"%d" % error.milliseconds if package and isinstance(error, package.Retry) else b""
 
 
-def arguments(error: BaseException) -> bytes:
-    """Gives the arguments of an exception as a line of JSON; empty: its message says as much, or they have no short JSON."""
+def details(error: BaseException) -> bytes:
+    """Returns two lines, each after a line break: the exception's arguments, and its attributes, cause and members."""
+    text = ""
+    for brief in (False, True):
+        try:
+            text = json.dumps(related(error, MAX_DEPTH, brief, attributes=attributes(error)))
+        except Exception:  # an exception's own code may raise anything
+            continue
+        if len(text) <= MAX_DETAILS:
+            break
+        text = ""
+    return ("\n%s\n%s" % (arguments(error), "" if text == "{}" else text)).encode()
+
+
+def arguments(error: BaseException) -> str:
+    """Returns an exception's arguments as JSON, or "" if they only repeat its message or have no short JSON."""
     try:
         text = "" if error.args == (str(error),) else json.dumps(error.args, allow_nan=False)
     except Exception:
-        return b""
-    return b"\n" + text.encode() if 0 < len(text) <= MAX_ARGUMENTS else b""
+        return ""
+    return text if len(text) <= MAX_ARGUMENTS else ""
+
+
+def attributes(error: BaseException) -> str:
+    """Returns as many of an exception's public scalar attributes as fit, as JSON. It evaluates no properties."""
+    slots = [name for name in BUILTIN_ATTRIBUTES if isinstance(getattr(type(error), name, None), MemberDescriptorType)]
+    values = {name: getattr(error, name) for name in slots if getattr(error, name, None) is not None}
+    kept, size = {}, 0
+    for name, value in {**values, **vars(error)}.items():
+        if isinstance(value, (str, int, float, type(None))) and isinstance(name, str) and not name.startswith("_"):
+            try:
+                more = len(json.dumps({name: value}, allow_nan=False))
+            except ValueError:
+                continue
+            if size + more <= MAX_ARGUMENTS:
+                kept[name], size = value, size + more
+    return json.dumps(kept) if kept else ""
+
+
+def related(error: BaseException, depth: int, brief: bool, **fields: object) -> dict:
+    """Returns the given fields with an exception's cause and members, as a Failure.
+
+    With brief, it keeps only what no_retry needs: the types of the members.
+    """
+    if depth and not brief and error.__cause__ is not None:
+        fields["cause"] = nested(error.__cause__, depth - 1, brief)
+    if depth:
+        members, seen = [], set()
+        for member in members_of(error):
+            types = types_in(member)
+            if types not in seen or not brief and len(members) < MAX_MEMBERS:
+                members.append(nested(member, depth - 1, brief))
+            seen.add(types)
+        fields["members"] = members
+    return {name: value for name, value in fields.items() if value}
+
+
+def nested(error: BaseException, depth: int, brief: bool) -> dict:
+    own, *bases = class_names(type(error)).decode("utf-8", "ignore").split("\n")
+    if brief:
+        return related(error, depth, brief, type=own, bases=bases)
+    return related(error, depth, brief, type=own, bases=bases, message=bounded(str(error), 4096).decode(), args=arguments(error), attributes=attributes(error))
+
+
+def members_of(error: BaseException) -> tuple:
+    """Returns the members of an exception group, built in or from the backport."""
+    is_group = any(cls.__name__ == "BaseExceptionGroup" for cls in type(error).__mro__)
+    return tuple(error.exceptions) if is_group else ()  # type: ignore
+
+
+def types_in(error: BaseException) -> frozenset:
+    """Returns the type of an exception, and for a group those of everything in it."""
+    return frozenset((type(error),)).union(*map(types_in, members_of(error)))
 
 
 def cut_own_frames(error: BaseException | None) -> None:

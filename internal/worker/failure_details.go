@@ -1,0 +1,22 @@
+package worker
+
+import (
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxDetailsDepth limits how deeply causes and members nest. Runners stay well below it.
+const maxDetailsDepth = 16
+
+// addDetails sets a failure's attributes, cause and members from the JSON that a runner sent. It
+// ignores invalid or oversized details, since the failure is complete without them.
+func addDetails(f *messages.Failure, text string) {
+	var details messages.Failure
+	if text == "" || len(text) > messages.MaxErrorDetails {
+		return
+	}
+	if (protojson.UnmarshalOptions{RecursionLimit: maxDetailsDepth}).Unmarshal([]byte(text), &details) == nil {
+		f.Attributes, f.Cause, f.Members = details.Attributes, details.Cause, details.Members
+	}
+}
