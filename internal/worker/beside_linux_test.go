@@ -303,7 +303,8 @@ async def frees(dir): open(dir + "/go", "w").close()
 func TestThreadsThatWaitKeepNoCallFromItsEnd(t *testing.T) {
 	all := lanes(t, 2, 2, `
 import asyncio, os, time
-import elasticcode._batch
+import flow_runner
+flow_runner.flush = lambda: None
 from concurrent.futures import ThreadPoolExecutor
 async def waits(file):
     def until():
@@ -376,15 +377,16 @@ async def large(last):
 // TestACallEndsWhileOthersSubmit: it waits for what it has submitted itself, and not until nobody submits anything.
 func TestACallEndsWhileOthersSubmit(t *testing.T) {
 	all := lanes(t, 3, 3, `
-import asyncio, time
-import elasticcode._batch as batch
-batch._send = lambda together: time.sleep(0.01)
-class Pending: results, size, alone, shared = [None], 0, True, None
+import asyncio, socket
+from elasticcode import Socket, _client, connect
+silent = socket.create_server(("127.0.0.1", 0))
+connect("127.0.0.1:%d" % silent.getsockname()[1])
 stop = False
 async def submits():
-    while not stop:
-        if len(batch.sender()._queue) < 3: batch.sender().put(Pending())
-        await asyncio.sleep(0)
+    Socket("never.accepted").submit()
+    while not stop: await asyncio.sleep(0.001)
+    _client.RETRY_TIMEOUT = 0
+    silent.close()
 async def ends(): pass
 async def stops():
     global stop
@@ -395,11 +397,17 @@ async def stops():
 	for i, name := range []string{"ends", "stops"} {
 		all[i+1].send(name, name)
 		next[Begun](all[i+1])
-		if d := next[*Done](all[i+1]); len(d.Log) > 0 {
-			t.Errorf("%s: %s", name, d.Log)
+		if d := next[*Done](all[i+1]); d.Outcome != messages.Outcome_OK {
+			t.Errorf("%s: %v", name, d.Failure)
 		}
 	}
-	next[*Done](all[0])
+	d := <-all[0].events
+	for _, done := d.(*Done); !done; _, done = d.(*Done) { // it may lend its CPU first
+		d = <-all[0].events
+	}
+	if f := d.(*Done).Failure; f.GetType() != "elasticcode.errors.Unreachable" {
+		t.Errorf("the call that submitted ended with %v", f)
+	}
 }
 
 // TestProgramsKnowTheirCalls though threads of several start some at the same time.

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from flow_runner.functions import Function
 
 MAX_DIGITS = 10000  # of an integer, as in api/spread/number.go: reading a million takes a minute
-BATCHES = "elasticcode._batch"  # the module that sends what functions submit
+OLD_SENDER = "elasticcode._batch"  # sends submitted calls in wheels that do not set flow_runner.flush
 RESULT_HEAD = RESULT_FRAME.size - 4  # bytes behind its length
 pack_result = RESULT_FRAME.pack
 NOTHING = (b"",) * 5  # of the texts of an answer but result and log
@@ -224,8 +224,15 @@ class Runner:
             outcome, result, others = self.failed(self.function, error)
         if self.forked:
             os._exit(0)
-        if BATCHES in modules and not self.interrupted:  # what the function has submitted is durable before its call ends
-            modules[BATCHES].sender().drain()
+        if self.submits() and not self.interrupted:
+            try:
+                self.calls = True  # so that the wait can lend the CPU, and can be interrupted
+                self.flush()
+                self.calls = False
+            except BaseException as error:
+                self.calls = False
+                if outcome in (OK, TREE):  # the function's own error comes first
+                    outcome, result, others = self.failed(self.function, error)
         ended = time_ns()
         if LENT.waits:
             LENT.forget()
@@ -240,6 +247,17 @@ class Runner:
         texts = (result, log.take()) + others
         body = b"".join(texts)
         return DONE_FRAME.pack(DONE_FRAME.size - 4 + len(body), DONE, followed, seq, started, ended, outcome, *map(len, texts)) + body, followed
+
+    def submits(self) -> bool:
+        """Reports whether functions in this process may have submitted calls."""
+        return flow_runner.flush is not None or OLD_SENDER in modules
+
+    def flush(self) -> None:
+        """Waits until the calls that the running function has submitted are durable, or raises."""
+        if flow_runner.flush is not None:
+            flow_runner.flush()
+        else:
+            modules[OLD_SENDER].sender().drain()
 
     def failed(self, function: Function | None, error: BaseException) -> tuple[int, bytes, tuple[bytes, ...]]:
         """Gives the outcome of a call that has raised, when it wants to be tried again, and the other texts of its answer."""

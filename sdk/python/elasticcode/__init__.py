@@ -12,17 +12,19 @@ A call, and a workflow that goes on without this process:
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
+from . import _process  # noqa: F401 (it records the process that imported the package)
 from .call import Call, task, this_call
 from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound, Quarantined, Refused, RemoteError, Retry, TimeLimit, Timeout, Unreachable
 
 if TYPE_CHECKING:
-    from ._wire import Network, connect
+    from ._client import Network, connect
+    from ._mux import flush
     from .result import Progress, Result
     from .socket import Socket
     from .tree import Tree, event, funnel, parallel, pipeline, segment, sleep
 
 # What speaks to a network takes long to import, and a module that only says @task has no use for it.
-_LATER = {"Network": "_wire", "connect": "_wire", "Progress": "result", "Result": "result", "Socket": "socket"}
+_LATER = {"Network": "_client", "connect": "_client", "flush": "_mux", "Progress": "result", "Result": "result", "Socket": "socket"}
 _LATER.update(dict.fromkeys(("Tree", "event", "funnel", "parallel", "pipeline", "segment", "sleep"), "tree"))
 
 
@@ -37,5 +39,5 @@ __version__ = "0.2.0"
 
 __all__ = [
     "Call", "Cancelled", "Denied", "Expired", "FlowError", "Full", "Gone", "Network", "NotFound", "Progress", "Quarantined", "Refused", "RemoteError", "Result",
-    "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "connect", "event", "funnel", "parallel", "pipeline", "segment", "sleep", "task", "this_call",
+    "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "connect", "event", "flush", "funnel", "parallel", "pipeline", "segment", "sleep", "task", "this_call",
 ]  # fmt: skip

@@ -33,13 +33,22 @@ def converting(function: Callable[..., Any]) -> Callable[..., Any]:
             elif kind is inspect.Parameter.VAR_KEYWORD:
                 hint = types.GenericAlias(dict, (str, hint))
             if value != {} or name not in ("plugs", "output"):  # the worker reads these very dicts afterwards
-                bound.arguments[name] = convert(value, hint, name)
+                bound.arguments[name] = convert(value, hint, f"argument {name}")
         return function(*bound.args, **bound.kwargs)
 
     async def wait(*args: Any, **named: Any) -> Any:
         return await call(*args, **named)
 
     return functools.wraps(function)(wait if inspect.iscoroutinefunction(function) else call)
+
+
+def result_converter(function: Callable[..., Any]) -> Callable[[Any], Any] | None:
+    """Returns a function that converts a result to the return annotation, or None if there is none to use."""
+    try:
+        hint = typing.get_type_hints(function).get("return")
+    except Exception:  # an annotation names something that only type checkers import
+        return None
+    return None if hint is None else lambda value: convert(value, hint, "the result")
 
 
 def convert(value: Any, hint: Any, place: str) -> Any:
@@ -55,7 +64,7 @@ def convert(value: Any, hint: Any, place: str) -> Any:
     if inner and isinstance(value, dict) and origin in (dict, abc.Mapping):
         return {key: convert(v, inner[1], f"{place}[{key!r}]") for key, v in value.items()}
     if _other_shape(value, hint):
-        raise ValueError(f"argument {place} is no {(origin or hint).__name__}: it is {value!r:.80}")
+        raise ValueError(f"{place} is no {(origin or hint).__name__}: it is {value!r:.80}")
     if origin is not None or not isinstance(hint, type) or hint in type(value).__mro__:
         return value
     if dataclasses.is_dataclass(hint) and isinstance(value, dict):
@@ -63,7 +72,7 @@ def convert(value: Any, hint: Any, place: str) -> Any:
     try:
         return _instance(hint, value)
     except (TypeError, ValueError, ArithmeticError) as error:
-        raise ValueError(f"argument {place} is no {hint.__name__}: {error}") from None
+        raise ValueError(f"{place} is no {hint.__name__}: {error}") from None
 
 
 def _other_shape(value: Any, hint: Any) -> bool:

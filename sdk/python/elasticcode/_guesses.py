@@ -11,14 +11,14 @@ from typing import Any, Callable, NoReturn, TypeVar, cast
 F = TypeVar("F", bound=Callable[..., Any])
 
 OF_SOCKETS = {
-    **dict.fromkeys(("delay", "apply_async", "remote", "send"), "submit(…) sends a call, and gives a Result"),
+    **dict.fromkeys(("delay", "apply_async", "remote", "send"), "enqueue(…) sends a call and returns a Result; submit(…) batches many calls"),
     **dict.fromkeys(("s", "signature", "bind"), "step(…) is a part of a workflow"),
     "si": "step_without_input(…) is a part that gets these arguments alone",
     "starmap": "map(tuples).options(spread=True) spreads each over the arguments",
     "chunks": "segment(socket, tuples, size) calls it in groups",
 }
 OF_TREES = {
-    **dict.fromkeys(("get", "result", "delay", "apply_async", "compute"), "it has not been sent: run() gives its value, submit() a Result"),
+    **dict.fromkeys(("get", "result", "delay", "apply_async", "compute"), "it has not been sent: run() returns its value, enqueue() a Result"),
     **dict.fromkeys(
         ("save", "schedule"), "a function that returns it keeps it under a name, with @task(cron=…) for a schedule; `flowcli workflow save` takes its document as JSON"
     ),

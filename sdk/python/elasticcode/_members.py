@@ -7,7 +7,7 @@ import base64
 from collections.abc import AsyncIterator, Iterator
 from typing import TYPE_CHECKING, Any
 
-from . import _values, _wire
+from . import _client, _values
 
 if TYPE_CHECKING:
     from .result import Result
@@ -31,8 +31,8 @@ class Members:
 
     def __next__(self) -> tuple[int, Any]:
         while self._waits():
-            with _wire.lent_cpu(blocks=True):
-                self._keep(*self._ask(_wire.TURN))
+            with _client.lent_cpu(blocks=True):
+                self._keep(*self._ask(_client.POLL_TIMEOUT))
         return self._take(StopIteration)
 
     def __aiter__(self) -> AsyncIterator[tuple[int, Any]]:
@@ -40,7 +40,7 @@ class Members:
 
     async def __anext__(self) -> tuple[int, Any]:
         while self._waits():
-            with _wire.lent_cpu():
+            with _client.lent_cpu():
                 self._keep(*await asyncio.to_thread(self._ask, _ASYNC_TURN))
         return self._take(StopAsyncIteration)
 

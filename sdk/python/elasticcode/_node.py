@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from types import ModuleType
 
-from . import _wire
+from . import _client
 from .errors import FlowError, NotFound, Unreachable
 
 _PATIENCE = 60.0  # seconds for a node to start, and to stop
@@ -67,9 +67,9 @@ def node(*modules: str | ModuleType, directory: str | os.PathLike[str] = ".", po
             process = subprocess.Popen(command, env=made._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
         undo.callback(_stop, process)
         made.address = _address(process, log)
-        network = _wire.Network(made.address, anonymous=True)
+        network = _client.Network(made.address, anonymous=True)
         undo.callback(network.close)
-        undo.callback(_wire.use, _wire.use(network))
+        undo.callback(_client.use, _client.use(network))
         for module in modules:
             made.spawn(module, directory=directory)
         yield made

@@ -24,3 +24,10 @@ def seconds(time: float | str | timedelta) -> float:
         except ValueError:
             raise ValueError(f"{time!r} is no time: write a number of seconds, or a text such as 500ms, 90s, 1h30m or 7d") from None
     return sum(float(number) * (unit or 0) for (number, _), unit in zip(found, units))
+
+
+def timeout(time: float | str | timedelta) -> float:
+    """Returns the seconds of a timeout, which must be positive and finite."""
+    if not 0 < (value := seconds(time)) < 1e9:
+        raise ValueError(f"a timeout must be positive and finite, not {time!r}")
+    return value

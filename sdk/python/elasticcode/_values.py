@@ -17,8 +17,6 @@ from .errors import Refused
 
 def _without_json(value: Any) -> Any:
     """Writes what workers write of results, too. Of the rest it says what to send: people give open files, generators and results."""
-    from .result import Result  # which needs this module
-
     if hasattr(type(value), "model_dump"):  # pydantic
         return value.model_dump(mode="json", by_alias=True)
     if dataclasses.is_dataclass(type(value)):
@@ -40,7 +38,7 @@ def _without_json(value: Any) -> Any:
         advice = "; list(…) of it can be sent"
     elif hasattr(type(value), "__workflow__"):
         advice = "; several parts of a workflow stand in parallel([…]) or pipeline([…])"
-    elif isinstance(value, Result):
+    elif type(value).__module__ == __package__ + ".result":
         advice = "; its get() can be sent, and a pipeline hands it on by itself"
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable{advice}")
 

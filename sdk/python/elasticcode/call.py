@@ -15,31 +15,63 @@ import os
 import sys
 from collections.abc import Sequence
 from contextvars import ContextVar
-from functools import partial
-from types import FunctionType
-from typing import TYPE_CHECKING, Any, Callable, NoReturn, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, overload
 
 from .errors import Refused
 
 if TYPE_CHECKING:
+    from collections.abc import Coroutine, Iterable
     from datetime import datetime
 
-F = TypeVar("F", bound=Callable[..., Any])
+    from typing_extensions import ParamSpec
+
+    from .result import Result
+    from .socket import Socket
+    from .tree import Tree
+
+    P = ParamSpec("P")
+    R = TypeVar("R")
+    Local = TypeVar("Local", covariant=True)
+    Remote = TypeVar("Remote")
+
+    class Task(Protocol[P, Local, Remote]):
+        """The type of a @task function. Calling it runs it here, and its methods are those of its Socket."""
+
+        __name__: str
+        __qualname__: str
+
+        def __call__(self, *a: P.args, **k: P.kwargs) -> Local: ...
+        def enqueue(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
+        def delay(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
+        async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
+        def submit(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
+        def options(self, **options: Any) -> Socket[P, Remote]: ...
+        def step(self, *a: Any, **k: Any) -> Tree[Any]: ...
+        def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[Any]]: ...
+
+    class _Decorator(Protocol):
+        @overload
+        def __call__(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
+        @overload
+        def __call__(self, function: Callable[P, Tree[R]], /) -> Task[P, Tree[R], R]: ...
+        @overload
+        def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...
+
+
 _SETTINGS = ("retries", "retry_delay", "no_retry", "timelimit", "rate", "ordered", "cron", "timezone", "interval", "missed", "overlap", "description")
-# What people call on a task of Celery, and what a Socket has in its place.
-_OF_CELERY = {"delay": "submit", "apply_async": "submit", "s": "step", "si": "step_without_input"}
+# The methods of a task, and the methods of Socket that they call.
+_METHODS = {"enqueue": "enqueue", "delay": "enqueue", "aenqueue": "aenqueue", "submit": "submit", "options": "options", "step": "step", "map": "map"}
 
 # The call that testing.local runs: the variables that a worker would set, and what the network would say of it.
 _local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
 
 
-class _Decorator(Protocol):
-    def __call__(self, function: F, /) -> F: ...
-
-
-# The overloads keep a function's types, so that Socket(function) has them.
 @overload
-def task(function: F, /, **settings: Any) -> F: ...
+def task(function: Callable[P, Coroutine[Any, Any, R]], /, **settings: Any) -> Task[P, Coroutine[Any, Any, R], R]: ...
+@overload
+def task(function: Callable[P, Tree[R]], /, **settings: Any) -> Task[P, Tree[R], R]: ...
+@overload
+def task(function: Callable[P, R], /, **settings: Any) -> Task[P, R, R]: ...
 @overload
 def task(
     *,
@@ -61,8 +93,10 @@ def task(function: Any = None, /, *, convert: bool = False, **settings: Any) -> 
     """Says how a function's socket is to be set. `flowcli spawn` reads the values from the text, so they stand there as they
     are, not as variables. What somebody has set by hand stays.
 
-    The function stays as it is, unless convert=True: then its arguments become what their annotations say, such as a
-    data class, a pydantic model or a date.
+    Calling the function still runs it here. It gains the methods enqueue (alias delay), aenqueue, submit, options, step
+    and map of its Socket. The result of such a call is converted to the function's return annotation.
+
+    With convert=True the arguments are converted too, for example to a data class, a pydantic model or a date.
     """
     if unknown := settings.keys() - _SETTINGS:
         raise TypeError(f"@task has no setting {min(unknown)}; there are: convert, {', '.join(_SETTINGS)}")
@@ -72,16 +106,34 @@ def task(function: Any = None, /, *, convert: bool = False, **settings: Any) -> 
             from ._convert import converting  # which takes long to import
 
             function = converting(function)
-        if isinstance(function, FunctionType):
-            for name, ours in _OF_CELERY.items():
-                vars(function).setdefault(name, partial(_not_here, function.__name__, name, ours))
+        if hasattr(function, "__qualname__") and isinstance(getattr(function, "__dict__", None), dict):
+            methods = _Methods(function)
+            for name, method in _METHODS.items():
+                vars(function).setdefault(name, methods.bind(method))
         return function
 
     return mark if function is None else mark(function)
 
 
-def _not_here(function: str, name: str, ours: str, /, *_: Any, **__: Any) -> NoReturn:
-    raise Refused(f"@task leaves {function} a plain function, without {name}(…): write Socket({function}).{ours}(…)")
+class _Methods:
+    """Creates a task's Socket at first use, so that a module with tasks imports quickly."""
+
+    def __init__(self, function: Callable[..., Any]) -> None:
+        self._function = function
+        self._socket: Socket[..., Any] | None = None
+
+    def bind(self, name: str) -> Callable[..., Any]:
+        def method(*a: Any, **k: Any) -> Any:
+            if self._socket is None:
+                from ._convert import result_converter
+                from .socket import Socket
+
+                socket = Socket(self._function)
+                socket._convert = result_converter(self._function)
+                self._socket = socket
+            return getattr(self._socket, name)(*a, **k)
+
+        return method
 
 
 class Call:

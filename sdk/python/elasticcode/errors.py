@@ -7,6 +7,7 @@ RemoteError and the nearest class of the original that this process has imported
 from __future__ import annotations
 
 import builtins
+import contextlib
 import functools
 import json
 import sys
@@ -19,7 +20,8 @@ from ._time import seconds
 class FlowError(Exception):
     """The root of all errors of this package."""
 
-    _heard = False  # the program was given it: of a refusal that it was not, it is told at its end
+    _heard = False  # the program has read this error, so flush() does not raise it
+    _retry_after = 0.0  # seconds that the server asked the client to wait
 
 
 class Refused(FlowError, ValueError):
@@ -43,7 +45,9 @@ class Denied(FlowError, PermissionError):
 
 
 class Unreachable(FlowError, ConnectionError):
-    """No node answered."""
+    """No node completed the request. A call that was being sent may or may not have been accepted."""
+
+    key: str = ""  # of that call: sending it again with options(key=…) runs it at most once. Empty for a call in a batch.
 
 
 class Timeout(FlowError, TimeoutError):
@@ -72,18 +76,24 @@ class RemoteError(FlowError):
     node: str = ""
     commit: str = ""
     attempt: int = 0
+    attributes: Mapping[str, Any] = {}  # the original's public scalar attributes; most are also set on this object
+    cause: RemoteError | None = None  # what the original was raised from
+    members: tuple[RemoteError, ...] = ()  # of an exception group
+
+    _failure: Mapping[str, Any] = {}
 
     def __str__(self) -> str:
         return self.message
 
+    def __repr__(self) -> str:
+        try:
+            return super().__repr__()
+        except Exception:  # the original's __repr__ needs an attribute that was not sent
+            return f"{type(self).__name__}({self.message!r})"
+
     def __reduce__(self) -> Any:
-        return remote_error, ({"type": self.type, "message": self.message, "traceback": self.traceback, "bases": self._bases, "args": self._args}, self._where())
-
-    _bases: tuple[str, ...] = ()
-    _args = ""  # as JSON
-
-    def _where(self) -> dict[str, Any]:
-        return {"id": self.call, "path": self.path, "node": self.node, "commit": self.commit, "attempts": self.attempt}
+        failure = {**self._failure, "type": self.type, "message": self.message, "traceback": self.traceback}
+        return remote_error, (failure, {"id": self.call, "path": self.path, "node": self.node, "commit": self.commit, "attempts": self.attempt})
 
 
 class Cancelled(RemoteError):
@@ -119,21 +129,48 @@ _SILENT = (StopIteration, StopAsyncIteration)
 def remote_error(failure: Mapping[str, Any], where: Mapping[str, Any] | None = None) -> RemoteError:
     """Makes the exception of a call that failed: of its Failure, and of what is known of the call."""
     where = where or {}
-    kind, bases = str(failure.get("type", "")), tuple(failure.get("bases") or ())
-    error: RemoteError
+    kind = str(failure.get("type", ""))
+    members = tuple(map(remote_error, failure.get("members") or ()))
     if where.get("state") == "cancelled" or kind == "cancelled":
-        error = Cancelled()
-    elif kind in _OWN:
-        error = _OWN[kind]()
-    else:
-        error = _like(kind, *bases)
-    error.type, error._bases = kind, bases
+        return _filled(Cancelled(), failure, where, members)
+    if kind in _OWN:
+        return _filled(_OWN[kind](), failure, where, members)
+    for cls in _known([kind, *(failure.get("bases") or ())]):
+        # The class's __init__ does not run, since only the original had its arguments. Without it, a class may be unusable.
+        with contextlib.suppress(Exception):
+            arguments = (_group_message(failure), members) if any(base.__name__ == "BaseExceptionGroup" for base in cls.__mro__) else ()
+            error = _filled(cls.__new__(_both(cls), *arguments), failure, where, members)
+            _check_printable(error)
+            return error
+    return _filled(RemoteError(), failure, where, members)
+
+
+def _group_message(failure: Mapping[str, Any]) -> str:
+    return str(failure.get("message", "")).rpartition(" (")[0]
+
+
+def _check_printable(error: BaseException) -> None:
+    """Raises if logging the error would."""
+    import traceback  # slow to import
+
+    str(error), repr(error), bool(error), hash(error)
+    traceback.format_exception(type(error), error, None)
+
+
+def _filled(error: RemoteError, failure: Mapping[str, Any], where: Mapping[str, Any], members: tuple[RemoteError, ...]) -> RemoteError:
+    kind = str(failure.get("type", ""))
+    error.type, error.members, error._failure = kind, members, failure
     error.message = str(failure.get("message", "")) or _who_cancelled(where) or kind or "the call failed"
     error.traceback = str(failure.get("traceback", ""))
-    error._args = str(failure.get("args", ""))
-    error.args = tuple(json.loads(error._args)) if error._args else (error.message,)
+    error.args = tuple(json.loads(failure["args"])) if failure.get("args") else (error.message,)
     if isinstance(error, OSError) and len(error.args) == 2 and isinstance(error.args[0], int):
         error.errno, error.strerror = error.args
+    error.cause = remote_error(failure["cause"]) if failure.get("cause") else None
+    error.attributes = json.loads(failure.get("attributes") or "{}")
+    for name, value in error.attributes.items():
+        if not name.startswith("_") and not hasattr(RemoteError, name):
+            with contextlib.suppress(Exception):  # such as a read-only property
+                setattr(error, name, value)
     error.call = str(failure.get("call") or where.get("id") or "")
     error.path = str(failure.get("path") or where.get("path") or "")
     error.node, error.commit = (str(failure.get(name) or where.get(name) or "") for name in ("node", "commit"))
@@ -147,18 +184,6 @@ def remote_error(failure: Mapping[str, Any], where: Mapping[str, Any] | None = N
 def _who_cancelled(call: Mapping[str, Any]) -> str:
     notes = [str(event.get("note") or "") for event in call.get("events") or () if event.get("name") == "cancel"]
     return f"cancelled {notes[-1]}" if notes and notes[-1] else ""
-
-
-def _like(*names: str) -> RemoteError:
-    """An exception that is also of the first of the classes that this process knows."""
-    for cls in _known(names):
-        try:
-            both = _both(cls)
-            made: RemoteError = cls.__new__(both)  # not its __init__: only the original had the arguments for that
-            return made
-        except TypeError:  # its memory layout, or its __new__, does not allow it
-            continue
-    return RemoteError()
 
 
 def _known(names: Iterable[str]) -> Iterable[Any]:
@@ -179,4 +204,11 @@ def _known(names: Iterable[str]) -> Iterable[Any]:
 def _both(cls: Any) -> Any:
     if issubclass(cls, RemoteError) or cls is Exception:
         return RemoteError
-    return type(cls.__name__, (RemoteError, cls), {"__module__": cls.__module__, "__doc__": cls.__doc__})
+
+    def __getattr__(self: RemoteError, name: str) -> Any:
+        try:
+            return cls.__getattr__(self, name)
+        except Exception:  # it relies on state that __init__ would have set, as in urllib's HTTPError
+            raise AttributeError(f"{cls.__name__!r} object has no attribute {name!r}") from None
+
+    return type(cls.__name__, (RemoteError, cls), {"__module__": cls.__module__, "__doc__": cls.__doc__, "__getattr__": __getattr__})

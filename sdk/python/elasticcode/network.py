@@ -12,7 +12,7 @@ import warnings
 from collections.abc import Mapping
 from typing import Any
 
-from . import _wire
+from . import _client
 from .errors import Refused
 from .socket import Socket
 
@@ -34,7 +34,7 @@ class Declared:
         if os.environ.get("FLOW_DRY_RUN", "") not in ("", "0"):
             print(f"would declare {self.kind} {self.name}: {self.fields}", file=sys.stderr)
             return self
-        network = _wire.current()
+        network = _client.current()
         spec = {"kind": f"KIND_{self.kind.upper()}", "name": self.name}
         try:
             self.object = network.ask("Objects/Create", {"object": {**spec, self.kind: self.fields}}).get("object", {})
@@ -51,7 +51,7 @@ class Declared:
         self.object = there
         return self
 
-    def _there(self, network: _wire.Network, refused: Refused) -> dict[str, Any]:
+    def _there(self, network: _client.Network, refused: Refused) -> dict[str, Any]:
         """The object of this name; whatever else was wrong with the declaration stays wrong."""
         try:
             answer = network.ask("Objects/Get", {"kind": f"KIND_{self.kind.upper()}", "name": self.name})
@@ -60,7 +60,7 @@ class Declared:
         found: dict[str, Any] = answer.get("object", {})
         return found
 
-    def _same(self, network: _wire.Network, there: Mapping[str, Any], field: str) -> None:
+    def _same(self, network: _client.Network, there: Mapping[str, Any], field: str) -> None:
         has, wanted = there.get(self.kind, {}).get(field), self.fields.get(field)
         if wanted is None or has == wanted:
             return

@@ -5,22 +5,18 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import sys
-import threading
 import time
 import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, NamedTuple, TypeVar, cast
 
-from . import _guesses, _notebook, _time, _values, _wire
+from . import _client, _guesses, _mux, _notebook, _time, _values
+from ._group import ENDS, Group, Listener
 from ._members import Members
 from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
-if TYPE_CHECKING:
-    from ._batch import Batch
-
 R = TypeVar("R")
-_ENDS = ("finished", "failed", "cancelled", "expired")
-_settling = threading.Lock()  # one for all: each is held for a moment, and there may be millions of results
 
 
 class Progress(NamedTuple):
@@ -37,67 +33,56 @@ class _Text(str):
         return str(self)
 
 
-class _Once:
-    """A threading.Event that stays set, for a fraction of what one costs."""
-
-    __slots__ = ("_set", "_shut")
-
-    def __init__(self) -> None:
-        self._set, self._shut = False, threading.Lock()
-        self._shut.acquire()
-
-    def set(self) -> None:
-        if not self._set:
-            self._set = True
-            self._shut.release()
-
-    def is_set(self) -> bool:
-        return self._set
-
-    def wait(self, timeout: float = -1) -> bool:
-        if not self._set:
-            if not self._shut.acquire(timeout=timeout):
-                return False
-            self._shut.release()  # for the next who waits
-        return True
-
-
-class _InLoop:
-    """A callback that an event loop runs, whichever thread calls it."""
-
-    def __init__(self, loop: asyncio.AbstractEventLoop, callback: Callable[[Any], object]) -> None:
-        self.loop, self.callback = loop, callback
-
-    def __call__(self, result: object) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop was closed meanwhile: nobody waits
-            self.loop.call_soon_threadsafe(self.callback, result)
-
-
 class Result(Generic[R]):
     """A call that was sent: Result(id) names one of any process, on any machine, then or now.
 
     get() waits and gives the value, or raises what the function raised; `await result` does so in a coroutine.
     """
 
-    def __init__(self, id: str = "", *, network: _wire.Network | None = None) -> None:
-        if not id and network is None:  # get() would wait for ever for it to be sent
+    _index = 0
+    _failure: FlowError | None = None  # the rebuilt exception, or the error that ended a callback's wait
+    _callbacks: tuple[tuple[Callable[[Any], object], Listener], ...] = ()
+    _convert: Callable[[Any], Any] | None = None  # turns the value into a task's return type
+
+    def __init__(self, id: str = "", *, network: _client.Network | None = None) -> None:
+        if not id:
             raise Refused(f"{id!r} is no id of a call: submit() gives a Result, whose id names it anywhere")
-        self._id, self._network = id, network
-        self._durable = _Once()  # or refused
-        self._batch: Batch | None = None
-        self._call: dict[str, Any] | None = None  # once it has ended
-        self._error: FlowError | None = None
-        self._callbacks: list[Callable[[Result[R]], object]] = []
-        if id:
-            self._durable.set()
+        self._group = Group(network, id)
+
+    @classmethod
+    def _of(cls, group: Group, index: int) -> Result[Any]:
+        result = cls.__new__(cls)
+        result._group, result._index = group, index
+        return result
+
+    @property
+    def _id(self) -> str:
+        """The call's id, or "" until it is durable."""
+        group, index = self._group.locate(self._index)
+        return group.id(index)
+
+    @property
+    def _call(self) -> Mapping[str, Any] | None:
+        """The call's outcome, if this process has it."""
+        group, index = self._group.locate(self._index)
+        return group.outcomes.get(index)
+
+    @property
+    def _error(self) -> FlowError | None:
+        group, index = self._group.locate(self._index)
+        call = group.outcomes.get(index)
+        if self._failure is None and call is not None and call["state"] != "finished":
+            self._failure = remote_error(call.get("error") or {"type": call["state"]}, call)
+        return self._failure or group.error
 
     @property
     def id(self) -> str:
-        """The call's id: it is there once the call is durable."""
-        self._durable.wait()
-        if self._error is not None and not self._id:
-            self._error._heard = True
-            raise self._error
+        """The call's id. It waits until the call is durable, and raises if the call was not accepted."""
+        if not self._id:
+            _mux.current().wait_accepted(self._group, self._index)
+            if (error := self._error) is not None and not self._id:
+                error._heard = True
+                raise error
         return self._id
 
     @property
@@ -114,161 +99,165 @@ class Result(Generic[R]):
     def progress(self) -> Progress:
         """Of a workflow, the steps that have ended and those that are known so far: a map counts as one until it has its list.
 
-        Of a running function, what it last told this_call().progress().
+        Of a running function, what it last told this_call().progress(). A workflow that is a single step, such as a call
+        with options(retries=…), has the progress of that step.
         """
         call = self._now() if self._local() else self._ask("Tasks/GetCall", {"id": self.id, "progress": True})
+        if call.get("isWorkflow") and call.get("state") not in ENDS and int(call.get("progress", {}).get("total", 0)) <= 1:
+            parts = self._ask("Workflows/Get", {"id": self.id}).get("parts", ())
+            if len(parts) == 1 and parts[0].get("kind") == "run" and parts[0].get("call"):
+                with contextlib.suppress(Gone, NotFound):  # the step has not reached its partition yet
+                    call = self._ask("Tasks/GetCall", {"id": parts[0]["call"], "progress": True})
         told = call.get("progress", {"done": 1, "total": 1} if call.get("state") == "finished" else {})
         return Progress(int(told.get("done", 0)), int(told.get("total", 0)))
 
-    def _now(self) -> dict[str, Any]:
+    def _now(self) -> Mapping[str, Any]:
         call = self._call or self._ask("Tasks/GetCall", {"id": self.id})
-        self._ended(call)
+        self._store(call)
         return call
 
     def _local(self) -> bool:
-        return isinstance(self._network, _wire.Here)
+        return isinstance(self._group.network or _client.current(), _client.Here)
 
     def _is_settled(self) -> bool:
         """Whether its end is known here, without asking."""
-        return self._call is not None or self._error is not None
+        group, index = self._group.locate(self._index)
+        return index in group.outcomes or group.error is not None or self._failure is not None
 
     def done(self) -> bool:
-        return self._is_settled() or self._durable.is_set() and self.state in _ENDS
+        if not self._id:
+            _mux.current().wait_accepted(self._group, self._index, 0)  # a forked child starts to resend the call
+        return self._is_settled() or bool(self._id) and self.state in ENDS
 
     def get(self, timeout: float | str | None = None) -> R:
         """Waits for the value, at most for so many seconds or a time such as "10m"; then the call goes on, and one may ask again."""
         error = self.exception(timeout)
         if error is not None:
             raise error
-        assert self._call is not None
-        return cast(R, _values.decode(self._call.get("result", "null")))
+        call = self._call
+        assert call is not None
+        value = _values.decode(call.get("result", "null"))
+        return cast(R, value if self._convert is None else self._convert(value))
 
     result = get
 
     def exception(self, timeout: float | str | None = None) -> FlowError | None:
         """Waits like get(), and gives what the call failed with; None: it has a value."""
-        if self._call is None and self._error is None:
+        if not self._is_settled():
             try:
                 self._wait(None if timeout is None else _time.seconds(timeout))
             except KeyboardInterrupt as interrupt:
                 if self._id and sys.version_info >= (3, 11):
                     interrupt.add_note(f"call {self._id} goes on: Result({self._id!r}) has get() and cancel()")
                 raise
-        if self._error is not None:
-            self._error._heard = True
-        return self._error
+        error = self._error
+        if error is not None:
+            error._heard = True
+        return error
 
     def _wait(self, timeout: float | None) -> None:
-        until = None if timeout is None else time.monotonic() + timeout
-        left, asked, moving = _wire.TURN, False, _notebook.Moving.of(self)
+        until = float("inf") if timeout is None else time.monotonic() + timeout
+        mux, moving = _mux.current(), _notebook.Moving.of(self)
         seen: Mapping[str, Any] = {}
-        with _wire.lent_cpu(blocks=True):
-            while self._call is None and self._error is None:
-                if until is not None:
-                    left = until - time.monotonic()
-                    if left <= 0 and asked:
-                        raise Timeout(f"call {self._id or 'that is being sent'} has not ended after {timeout:g} s; it goes on{self._why(seen)}")
-                wait, asked = min(_wire.TURN, moving.pause if moving else _wire.TURN, max(left, 0.001)), True
-                if self._durable.wait(wait) and self._error is None:
-                    seen = self._fetch(wait)
-                    if moving and self._batch is None:  # no workflow is in a batch
+        with _client.lent_cpu(blocks=True):
+            if not self._id:
+                mux.wait_accepted(self._group, self._index, None if timeout is None else max(timeout, 0.001))
+            if self._id and self._group.locate(self._index)[0].count > 1:
+                self._wait_in_batch(mux, until)
+            while not self._is_settled():
+                if self._id:
+                    wait = min(moving.pause if moving else _client.POLL_TIMEOUT, _client.POLL_TIMEOUT, max(until - time.monotonic(), 0.001))
+                    seen = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
+                    self._store(seen)
+                    if moving:
                         moving.draw()
+                if not self._is_settled() and (time.monotonic() >= until or not self._id):
+                    raise Timeout(f"call {self._id or 'that is being sent'} has not ended after {timeout:g} s; it goes on{self._why(seen)}")
+
+    def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:
+        """Waits through the I/O thread, which fetches the outcomes of the whole batch."""
+        signal = _mux.Signal()
+        if mux.listen(self._group, self._index, signal):
+            try:
+                mux.block(signal, until - time.monotonic())
+            finally:
+                mux.unlisten(self._group, self._index, signal)
+        if signal.error is not None:
+            raise signal.error
 
     def _why(self, call: Mapping[str, Any]) -> str:
         """What a call waits for. Of one that has answered with a workflow, that tells more."""
         if call.get("workflow"):
             with contextlib.suppress(FlowError):
-                call = (self._network or _wire.current()).ask("Tasks/GetCall", {"id": call["workflow"]}, patience=0)
+                call = (self._group.network or _client.current()).ask("Tasks/GetCall", {"id": call["workflow"]}, patience=0)
         return f" ({call['waiting']})" if call.get("waiting") else ""
 
-    def _fetch(self, wait: float) -> Mapping[str, Any]:
-        """Waits a while for its end, and gives how it stands if the node tells."""
-        batch = self._batch  # whoever asks may take it away meanwhile
-        if batch is not None:
-            batch.fetch(self, wait)
-            return {}
-        call = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
-        if call.get("state") in _ENDS:
-            self._ended(call)
-        return call
-
     def _ask(self, method: str, request: dict[str, Any], wait: float = 0.0) -> dict[str, Any]:
-        return (self._network or _wire.current()).ask(method, request, wait)
+        return (self._group.network or _client.current()).ask(method, request, wait)
 
-    # Called by whoever sends, and whoever has asked.
+    @staticmethod
+    def _is_outcome(call: Mapping[str, Any]) -> bool:
+        """Reports whether a response has all that get() needs. Some responses omit a large result."""
+        return call.get("state") in ENDS and ("result" in call or "resultSize" not in call)
 
-    def _accepted(self, id: str, batch: Batch | None) -> None:
-        self._id, self._batch = id, batch
-        self._durable.set()
+    def _store(self, call: Mapping[str, Any]) -> None:
+        if self._is_outcome(call):
+            _mux.current().settle(self._group, self._index, call)
 
-    def _open(self, batch: Batch) -> bool:
-        """Whether its end is still to be heard with that of the batch's other calls."""
-        return self._call is None and self._batch is batch
-
-    def _refused(self, error: FlowError) -> None:
-        self._settle(None, error)
-        self._durable.set()
-
-    def _ended(self, call: Mapping[str, Any]) -> None:
-        if call.get("state") not in _ENDS:
-            return
-        if int(call.get("resultSize", 0)) and "result" not in call:  # too large for a list
-            self._batch = None
-            return
-        error = None if call["state"] == "finished" else remote_error(call.get("error") or {"type": call["state"]}, call)
-        self._settle(dict(call), error)
-
-    def _settle(self, call: dict[str, Any] | None, error: FlowError | None) -> None:
-        with _settling:
-            if self._call is not None or self._error is not None:
-                return
-            self._call, self._error = call, error
-            callbacks, self._callbacks = self._callbacks, []
-        for callback in callbacks:
-            callback(self)
+    def _listen(self, listener: Listener) -> bool:
+        """Adds a listener for the call's end. Returns False if the call has ended already."""
+        if self._group.mux is None and not self._is_settled() and self._local():
+            self._wait(None)  # raises, since testing.local stores no calls
+        return self._failure is None and _mux.current().listen(self._group, self._index, listener)
 
     def add_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
-        """Calls callback(self) once the call has ended, from another thread."""
+        """Calls callback(self) once the call has ended. All callbacks share one thread, so they should not block."""
+        mux = _mux.current()
+        run: Callable[[Callable[[], object]], object] = mux.call_back
         if getattr(callback, "__module__", "") == "asyncio.tasks":
             # From Python 3.11 on, asyncio.wait() takes this for a future of its own loop, which another thread would not wake.
-            callback = _InLoop(asyncio.get_running_loop(), callback)
-        with _settling:
-            ended = self._call is not None or self._error is not None
-            if not ended:
-                self._callbacks.append(callback)
-                first = len(self._callbacks) == 1
-        if ended:
-            callback(self)
-        elif first:
-            from ._batch import sender  # which makes results
+            run = asyncio.get_running_loop().call_soon_threadsafe
 
-            sender().watch(self)
+        def listener(error: FlowError | None) -> None:
+            if error is not None and self._call is None:  # the callback must find the Result done
+                self._failure = error
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                run(partial(callback, self))
+
+        if self._listen(listener):
+            self._callbacks += ((callback, listener),)
+            while mux.threadless and not self._is_settled():
+                mux.drive(0.01)
+        elif run == mux.call_back:
+            callback(self)
+        else:
+            listener(None)
 
     def remove_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
         """Takes back what add_done_callback() was given."""
-        with _settling:
-            self._callbacks = [kept for kept in self._callbacks if (kept.callback if isinstance(kept, _InLoop) else kept) != callback]
+        for kept, listener in self._callbacks:
+            if kept == callback:
+                _mux.current().unlisten(self._group, self._index, listener)
+        self._callbacks = tuple(pair for pair in self._callbacks if pair[0] != callback)
 
     def cancelled(self) -> bool:
         return isinstance(self.error, Cancelled)
 
     def __await__(self) -> Generator[Any, None, R]:
-        loop = asyncio.get_running_loop()
-        ended: asyncio.Future[None] = loop.create_future()
-
-        def wake() -> None:
-            if not ended.done():  # whoever waited may have given up
-                ended.set_result(None)
-
-        def tell(_: Result[R]) -> None:
+        if not self._is_settled():
+            mux = _mux.current()
+            future = mux.future()
             try:
-                loop.call_soon_threadsafe(wake)
-            except RuntimeError:
-                pass  # the loop was closed meanwhile: nobody waits
-
-        self.add_done_callback(tell)
-        with _wire.lent_cpu():
-            yield from ended.__await__()
+                if self._listen(future):
+                    with _client.lent_cpu():
+                        error = yield from future
+                    if error is not None:
+                        raise error
+            except BaseException:
+                mux.unlisten(self._group, self._index, future)
+                raise
+            finally:
+                future.cancel()
         return self.get()
 
     def __iter__(self) -> Iterator[Any]:
@@ -346,13 +335,13 @@ class Result(Generic[R]):
         old = self._workflow()
         if not old.get("isWorkflow") and start is None and given is ... and not same_code:
             return self._redrive(old)
-        request = {"id": old["id"], "from": _path(start), "key": _wire.new_key(), "sameCode": same_code}
+        request = {"id": old["id"], "from": _path(start), "key": _client.new_key(), "sameCode": same_code}
         if given is not ...:
             request["data"] = _values.encode(given)
         sent = self._ask("Workflows/Rerun", request)
         if sent.get("warning"):
             warnings.warn(sent["warning"], stacklevel=2)
-        return Result(str(sent["id"]), network=self._network)
+        return Result(str(sent["id"]), network=self._group.network)
 
     def _redrive(self, call: Mapping[str, Any]) -> Result[R]:
         if call.get("state") not in ("failed", "expired"):
@@ -360,7 +349,7 @@ class Result(Generic[R]):
         (sent,) = self._ask("Tasks/RedriveDead", {"ids": [self.id]})["redriven"]
         if "error" in sent:
             raise Refused(f"call {self.id} cannot be sent again: {sent['error'].get('reason', '')}")
-        return Result(str(sent["call"]), network=self._network)
+        return Result(str(sent["call"]), network=self._group.network)
 
     def tree(self, path: str = "") -> str:
         """The workflow's tree with what has become of each part, as `flowcli workflow show` prints it; or the part at a path."""
@@ -385,7 +374,7 @@ class Result(Generic[R]):
         return Result, (self.id,)
 
     def _repr_html_(self) -> str:
-        self._durable.wait(1.0)  # a cell that ends with submit() is shown before its call is durable
+        _mux.current().wait_accepted(self._group, self._index, 1.0)  # a cell that ends with submit() is shown before its call is durable
         return _notebook.html(self)
 
     def __repr__(self) -> str:

@@ -7,10 +7,11 @@ import queue
 import time
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
+from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
-from . import _batch, _guesses, _values, _wire
-from .errors import Refused
+from . import _client, _dispatch, _guesses, _mux, _time, _values
+from .errors import FlowError, Refused
 from .result import Result
 from .tree import Sockets, Tree, elements_of
 
@@ -45,15 +46,24 @@ def _type_name(kind: type[BaseException]) -> str:
     return kind.__qualname__ if kind.__module__ == "builtins" else f"{kind.__module__}.{kind.__qualname__}"
 
 
+def _put(due: queue.SimpleQueue[Result[Any]], result: Result[Any], _: FlowError | None) -> None:
+    due.put(result)
+
+
 def _next(due: queue.SimpleQueue[Result[Any]]) -> Result[Any]:
     if not due.empty():
         return due.get()
-    with _wire.lent_cpu(blocks=True):
+    with _client.lent_cpu(blocks=True):
+        while _mux.current().threadless and due.empty():
+            _mux.current().drive(0.01)
         return due.get()
 
 
 class Socket(Sockets, Generic[P, R]):
     """A function behind a socket: Socket(module.function) has its name and types, Socket("module.function") its name alone."""
+
+    _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
+    _convert: Callable[[Any], Any] | None = None  # set for the methods of a task
 
     @overload
     def __init__(self: Socket[P, R], function: Callable[P, R]) -> None: ...
@@ -73,23 +83,47 @@ class Socket(Sockets, Generic[P, R]):
 
     def run(self, *a: P.args, **k: P.kwargs) -> R:
         """Runs the function, and gives its value as if it were called here."""
-        return self.submit(*a, **k).get()
+        request, data = self._request(a, k)
+        return self._typed(_dispatch.enqueue(request, data, _client.RETRY_TIMEOUT) if self._policy else _dispatch.run(request, data)).get()
 
     __call__ = run
 
+    def enqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
+        """Sends a call, and returns once a quorum has stored it.
+
+        Otherwise it raises within 5 s, or options(enqueue_timeout=…). After Unreachable the outcome is unknown, and
+        options(key=error.key) makes a resend safe.
+        """
+        return self._typed(_dispatch.enqueue(*self._request(a, k), self._enqueue_timeout))
+
+    async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
+        """Like enqueue(), without blocking the event loop."""
+        return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout))
+
     def submit(self, *a: P.args, **k: P.kwargs) -> Result[R]:
-        """Sends a call. What was submitted is durable once the result has an id; a process does not end before that."""
-        if self._policy:  # which steps of workflows have: it is one of one step
-            return _batch.send({"workflow": _values.encode({**self._step(a, k), "input": False}), "waitFull": True, **self._options})
-        request = {"socket": self.name, "waitFull": True, **self._options}
-        if a and k:
-            request["positional"] = [_values.encode(v) for v in a]
-            request["named"] = {name: _values.encode(v) for name, v in k.items()}
-            if len(k) > 1:
-                request["order"] = list(k)
-        else:
-            request["data"] = _values.encode(k or list(a), "an argument")
-        return _batch.send(request)
+        """Queues a call, which is sent in a batch with others. flush() waits until all such calls are durable.
+
+        A call that is not accepted is logged, and its Result has the error. A killed process loses its unsent calls.
+        """
+        return self._typed(_dispatch.submit(*self._request(a, k)))
+
+    def _request(self, a: Sequence[Any], k: Mapping[str, Any]) -> tuple[dict[str, Any], str | None]:
+        """Returns the fields of a request, and its data."""
+        if self._policy:  # only steps have a retry policy of their own, so the call becomes a workflow of one step
+            return {"workflow": _values.encode({**self._step(a, k), "input": False}), **self._options}, None
+        request = {"socket": self.name, **self._options}
+        if not (a and k):
+            return request, _values.encode(k or a, "an argument")
+        request["positional"] = [_values.encode(v) for v in a]
+        request["named"] = {name: _values.encode(v) for name, v in k.items()}
+        if len(k) > 1:
+            request["order"] = list(k)
+        return request, None
+
+    def _typed(self, result: Result[Any]) -> Result[R]:
+        if self._convert is not None:
+            result._convert = self._convert
+        return result
 
     @_guesses.advises(_guesses.FOR_SOCKET_OPTIONS)
     def options(
@@ -102,6 +136,7 @@ class Socket(Sockets, Generic[P, R]):
         retry_delay: float | str | None = None,
         timelimit: float | str | None = None,
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
+        enqueue_timeout: float | str | None = None,
     ) -> Socket[P, R]:
         """The same socket, with what its next calls have: a key makes one that is sent twice run once.
 
@@ -109,6 +144,8 @@ class Socket(Sockets, Generic[P, R]):
         call that says so itself is a workflow of one step.
         """
         other = copy.copy(self)
+        if enqueue_timeout is not None:
+            other._enqueue_timeout = _time.timeout(enqueue_timeout)
         policy = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit}
         other._policy = {**self._policy, **{name: value for name, value in policy.items() if value is not None}}
         if no_retry is not None:
@@ -146,9 +183,9 @@ class Socket(Sockets, Generic[P, R]):
                     if ordered:
                         in_order.append(sent)
                         if fast < _FAST:
-                            sent.add_done_callback(lambda _: None)  # so that its end is fetched meanwhile
-                    else:
-                        sent.add_done_callback(due.put)
+                            sent._listen(lambda _: None)  # so that its end is fetched meanwhile
+                    elif not sent._listen(partial(_put, due, sent)):
+                        due.put(sent)
             if under_way:
                 result, under_way = in_order.popleft() if ordered else _next(due), under_way - 1
                 error = result.exception()
@@ -162,16 +199,16 @@ class Socket(Sockets, Generic[P, R]):
     def _submit_all(self, elements: list[Any]) -> list[Result[R]]:
         """Sends a call with each, in one batch, which workflows cannot be in."""
         if self._policy:
-            anyhow: Socket[..., R] = self  # an element is all that it takes, or the call fails
-            return [anyhow.submit(element) for element in elements]
-        return _batch.send_all({"socket": self.name, "waitFull": True, **self._options}, [_values.encode([element], "an argument") for element in elements])
+            return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]
+        data = [_values.encode([element], "an argument") for element in elements]
+        return [self._typed(result) for result in _dispatch.submit_all({"socket": self.name, **self._options}, data)]
 
     # Parts of workflows.
 
     def step(self, *a: Any, **k: Any) -> Tree[R]:
         """A part of a workflow: the function, with what comes in as its first argument and these behind it."""
         self._refuse_as_part()
-        return Tree(self._step(a, k))
+        return Tree(self._step(a, k), self._enqueue_timeout)
 
     def _refuse_as_part(self) -> None:
         if "key" in self._options:
@@ -213,7 +250,7 @@ class Socket(Sockets, Generic[P, R]):
             fields["concurrency"] = concurrency
         if errors is not None:
             fields["errors"] = errors
-        return Tree(fields)
+        return Tree(fields, self._enqueue_timeout)
 
     if not TYPE_CHECKING:
         __getattr__ = _guesses.missing(_guesses.OF_SOCKETS)

@@ -26,7 +26,7 @@ from contextvars import ContextVar, copy_context
 from types import ModuleType
 from typing import Any, Callable, NamedTuple, Union
 
-from . import _check, _signature, _values, _wire
+from . import _check, _client, _signature, _values
 from ._check import at as _at
 from ._node import Node, node
 from .call import _local
@@ -37,6 +37,7 @@ __all__ = ["Local", "Node", "Refusal", "local", "node"]
 
 _NOTHING: Any = object()  # nothing comes in: not even null
 _TOLD = 10  # failed members that the error of a list names
+_BUILTIN_ATTRIBUTES = ("errno", "strerror", "filename", "filename2", "msg", "lineno", "offset", "text", "name", "encoding", "start", "end", "reason")
 
 _Functions = Union[ModuleType, Callable[..., Any], Mapping[str, Callable[..., Any]]]
 
@@ -54,18 +55,32 @@ class _Failed(Exception):
         super().__init__(message)
         text = "".join(traceback.format_exception(type(error), error, error.__traceback__)) if error else ""
         self.failure = {"type": kind, "message": message, "traceback": text, "call": "", "path": path}
-        self.bases = [_name(c) for c in type(error).__mro__[1:-1]] if error else []
-        self.arguments = ""
-        with contextlib.suppress(TypeError, ValueError):
-            self.arguments = json.dumps(error.args, allow_nan=False) if error else ""
+        self.details = _describe(error) if error else {}
         self.members: list[tuple[int, Any]] = []  # of the result: those that had finished
+
+
+def _describe(error: BaseException, depth: int = 4) -> dict[str, Any]:
+    """Returns the Failure that a worker would report for an exception, without its size limits."""
+    values = {
+        **{name: value for name in _BUILTIN_ATTRIBUTES if inspect.ismemberdescriptor(getattr(type(error), name, None)) and (value := getattr(error, name, None)) is not None},
+        **vars(error),
+    }
+    scalars = {name: value for name, value in values.items() if not name.startswith("_") and isinstance(value, (str, int, float, type(None)))}
+    failure: dict[str, Any] = {"type": _name(type(error)), "message": str(error), "bases": [_name(c) for c in type(error).__mro__[1:-1]], "attributes": json.dumps(scalars)}
+    with contextlib.suppress(TypeError, ValueError):
+        failure["args"] = json.dumps(error.args, allow_nan=False)
+    if depth and error.__cause__ is not None:
+        failure["cause"] = _describe(error.__cause__, depth - 1)
+    if depth and "BaseExceptionGroup" in (failure["type"], *failure["bases"]):
+        failure["members"] = [_describe(member, depth - 1) for member in getattr(error, "exceptions", ())]
+    return failure
 
 
 def _name(cls: type) -> str:
     return cls.__qualname__ if cls.__module__ in ("builtins", "__main__") else f"{cls.__module__}.{cls.__qualname__}"
 
 
-class Local(_wire.Here):
+class Local(_client.Here):
     """Sockets with the functions behind them."""
 
     def __init__(self, functions: Mapping[str, Callable[..., Any]], events: Mapping[str, Any]) -> None:
@@ -87,7 +102,7 @@ class Local(_wire.Here):
         return dict(self._keyed[key][1])
 
     def _call(self, request: Mapping[str, Any]) -> dict[str, Any]:
-        answer: dict[str, Any] = {"id": _wire.new_key(), "attempts": 1}
+        answer: dict[str, Any] = {"id": _client.new_key(), "attempts": 1}
         run = self._run.set({"FLOW_TRACKING": answer["id"], "FLOW_ATTEMPT": "1", "flowparent": answer["id"] if "workflow" in request else ""})
         try:
             if "workflow" in request:
@@ -97,7 +112,7 @@ class Local(_wire.Here):
                 value = self._single(request["socket"], *_arguments(request))
             return {**answer, "state": "finished", "result": _values.encode(value, "the result")}
         except _Failed as failed:
-            return {**answer, "state": "failed", "error": {**failed.failure, "bases": failed.bases, "args": failed.arguments}, "members": failed.members}
+            return {**answer, "state": "failed", "error": {**failed.details, **failed.failure}, "members": failed.members}
         except _Never as never:
             raise Refused(f"the workflow waits for the event {never}, which testing.local(…, events=…) does not answer") from None
         finally:
@@ -124,7 +139,7 @@ class Local(_wire.Here):
         return self._step(socket, args, named, "")
 
     def _step(self, socket: str, args: list[Any], named: dict[str, Any], path: str) -> Any:
-        running = _local.set({**self._run.get(), "FLOW_CALL": _wire.new_key(), "FLOW_SOCKET": socket, "path": path})
+        running = _local.set({**self._run.get(), "FLOW_CALL": _client.new_key(), "FLOW_SOCKET": socket, "path": path})
         try:
             value = _signature.call(self.functions[socket], args, named)
             if inspect.iscoroutine(value):
@@ -347,8 +362,8 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
         if callable(answer):
             raise Refused(f"the second argument has answers to events, and {name} is a function: stand-ins go into a list, testing.local([module, {{{name!r}: …}}])")
     here = Local(_by_socket(functions), events or {})
-    before = _wire.use(here)
+    before = _client.use(here)
     try:
         yield here
     finally:
-        _wire.use(before)
+        _client.use(before)

@@ -15,7 +15,7 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from . import _batch, _guesses, _input, _values
+from . import _client, _dispatch, _guesses, _input, _time, _values
 from .errors import Refused
 from .result import Result
 
@@ -85,32 +85,47 @@ def _documents(parts: Iterable[Part]) -> list[dict[str, Any]]:
 class Tree(Generic[R]):
     """A workflow that has not been sent: run() sends it and gives its value, submit() gives a Result."""
 
-    def __init__(self, document: dict[str, Any]) -> None:
-        self.document = document
+    def __init__(self, document: dict[str, Any], enqueue_timeout: float = _dispatch.ENQUEUE_TIMEOUT) -> None:
+        self.document, self._enqueue_timeout = document, enqueue_timeout
 
     @_guesses.advises(_guesses.FOR_SENDING)
     def submit(self, *given: Any, key: str | None = None) -> Result[R]:
-        """Sends it, with the value that its first part gets."""
-        if given and isinstance(given[0], (Tree, Sockets)):
-            return self.then(given[0]).submit(*given[1:], key=key)
-        if len(given) > 1:
-            raise Refused(f"a workflow takes one value, and got {len(given)}; give a list")
-        request: dict[str, Any] = {"workflow": _values.encode(self.document, "the workflow"), "waitFull": True}
-        if key:
-            request["key"] = str(key)
-        if given:
-            request["data"] = _values.encode(given[0])
-            _warn_unless_used(self.document)
-        return _batch.send(request)
+        """Queues the workflow, as Socket.submit() does a call. given is the value that its first part gets."""
+        return _dispatch.submit(*self._request(given, key))
+
+    @_guesses.advises(_guesses.FOR_SENDING)
+    def enqueue(self, *given: Any, key: str | None = None) -> Result[R]:
+        """Sends the workflow, and returns once it is durable. It raises as Socket.enqueue() does."""
+        return _dispatch.enqueue(*self._request(given, key), self._enqueue_timeout)
+
+    async def aenqueue(self, *given: Any, key: str | None = None) -> Result[R]:
+        """Like enqueue(), without blocking the event loop."""
+        return await _dispatch.aenqueue(*self._request(given, key), self._enqueue_timeout)
 
     @_guesses.advises(_guesses.FOR_SENDING)
     def run(self, *given: Any, key: str | None = None) -> R:
-        return self.submit(*given, key=key).get()
+        result: Result[R] = _dispatch.enqueue(*self._request(given, key), _client.RETRY_TIMEOUT)
+        return result.get()
+
+    def _request(self, given: Sequence[Any], key: str | None) -> tuple[dict[str, Any], str | None]:
+        """Returns the fields of a request, and its data."""
+        if given and isinstance(given[0], (Tree, Sockets)):
+            return self.then(given[0])._request(given[1:], key)
+        if len(given) > 1:
+            raise Refused(f"a workflow takes one value, and got {len(given)}; give a list")
+        request: dict[str, Any] = {"workflow": _values.encode(self.document, "the workflow")}
+        if key:
+            request["key"] = str(key)
+        if not given:
+            return request, None
+        data = _values.encode(given[0])
+        _warn_unless_used(self.document)
+        return request, data
 
     def with_input(self, value: Any) -> Tree[R]:
         """The same with the value that its first part gets, as a function that answers with it needs it. It is no part of other trees."""
         _warn_unless_used(self.document)
-        return Tree({**self.document, "data": value})
+        return Tree({**self.document, "data": value}, self._enqueue_timeout)
 
     def then(self, part: Part) -> Tree[Any]:
         """The same with a part behind it, which gets its result. Calling a tree with a part does so and sends it."""
@@ -127,12 +142,23 @@ class Tree(Generic[R]):
         return Tree({"map": each, **({} if over is None else {"over": list(elements_of(over))}), **_of_list(concurrency, errors)})
 
     @_guesses.advises(_guesses.FOR_TREE_OPTIONS)
-    def options(self, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None, spread: bool = False) -> Tree[R]:
+    def options(
+        self,
+        *,
+        name: str = "",
+        timeout: float | str | None = None,
+        or_else: Part | None = None,
+        on_error: Part | None = None,
+        spread: bool = False,
+        enqueue_timeout: float | str | None = None,
+    ) -> Tree[R]:
         """The same with these. A timeout is seconds, or a text such as "3d", from the part's begin to its end.
 
         With spread, a step or a map of one spreads a list that comes in over the arguments, and a dict over the named ones.
+        enqueue_timeout applies when this tree itself is enqueued.
         """
-        return Tree({**self.document, **_options(name, timeout, or_else, on_error), **({"spread": True} if spread else {})})
+        document = {**self.document, **_options(name, timeout, or_else, on_error), **({"spread": True} if spread else {})}
+        return Tree(document, self._enqueue_timeout if enqueue_timeout is None else _time.timeout(enqueue_timeout))
 
     def __workflow__(self) -> dict[str, Any]:
         """What the network runs when a function returns a tree: the call gives what that gives."""

@@ -1,17 +1,14 @@
 """What needs no network: trees by the golden file, errors, values."""
 
 import asyncio
-import base64
 import dataclasses
 import json
 import os
 import pickle
 import sys
-import threading
 import typing
 import unittest
 import warnings
-from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from pathlib import Path
 from unittest import mock
@@ -28,8 +25,9 @@ from elasticcode import (  # noqa: E402
     RemoteError,
     Result,
     Socket,
+    _client,
+    _http,
     _time,
-    _wire,
     funnel,
     parallel,
     pipeline,
@@ -38,7 +36,6 @@ from elasticcode import (  # noqa: E402
     testing,
     this_call,
 )
-from elasticcode._batch import Batch  # noqa: E402
 from elasticcode.errors import remote_error  # noqa: E402
 from elasticcode.tree import Tree  # noqa: E402
 
@@ -180,7 +177,7 @@ class Calls(unittest.TestCase):
         hint = "a list is spread over the positional arguments"
         debug = {"kind": "INVALID", "reason": "wrong arguments for f(x): missing x", "hint": hint}
         answer = {"message": f"submit: wrong arguments for f(x): missing x; {hint}", "details": [{"debug": debug}]}
-        self.assertEqual(str(_wire.refusal(answer)), "submit: wrong arguments for f(x): missing x")
+        self.assertEqual(str(_client.refusal(answer)), "submit: wrong arguments for f(x): missing x")
 
     def test_classes_that_cannot_be_made_from_a_message(self):
         for kind, bases, want in [
@@ -208,36 +205,6 @@ class Calls(unittest.TestCase):
         with testing.local(FUNCTIONS):
             self.assertEqual(asyncio.run(both()), [1, 2])
 
-    def test_one_thread_asks_for_a_batch_and_all_hear_at_once(self):
-        asks, waits, heard = threading.Event(), threading.Event(), threading.Event()
-
-        class Short(Result):
-            def _open(self, batch):
-                waits.set()
-                return super()._open(batch)
-
-        class Told(_wire.Here):
-            """Knows first how the second call has ended, and of the first one only when whoever waits for the second has heard."""
-
-            def ask(self, method, request, wait=0.0, **_):
-                asks.set()
-                last = base64.b64decode(request["known"]) == b"\2"
-                if not (heard if last else waits).wait(10):
-                    raise Refused("nobody heard of the second call")
-                return {"calls": [{"id": f"x-{0 if last else 1:04x}", "state": "finished", "result": "1"}]}
-
-        long, short = Result(network=object()), Short(network=object())
-        batch = Batch(Told(), "x-0000", [long, short])
-        for i, sent in enumerate(batch.results):
-            sent._accepted(f"x-{i:04x}", batch)
-        with ThreadPoolExecutor() as threads:
-            waiting = threads.submit(long.get)
-            asks.wait(10)
-            self.assertEqual(short.get(), 1)
-            heard.set()
-            self.assertEqual(waiting.result(), 1)
-        batch.fetch(short, 1.0)  # asks nobody: the network would refuse that
-
     def test_a_notebook_shows_the_value_or_the_error(self):
         with testing.local(FUNCTIONS):
             self.assertRegex(Socket("emit_one").submit("<b>")._repr_html_(), "finished\n&quot;&lt;b&gt;&quot;</pre>$")
@@ -249,10 +216,21 @@ class Calls(unittest.TestCase):
 
         self.assertIs(task(clean), clean)
         self.assertIs(task(retries=3, retry_delay="60s", no_retry=[ValueError])(clean), clean)
-        self.assertRaisesRegex(Refused, r"write Socket\(clean\)\.submit\(", clean.delay, [], name="a")
-        self.assertRaisesRegex(Refused, r"write Socket\(clean\)\.step\(", task(convert=True)(clean).s)
         with self.assertRaisesRegex(Refused, "no call runs in this process"):
             this_call()
+
+    def test_a_task_has_the_methods_of_its_socket(self):
+        @task
+        def double(n) -> timedelta:
+            return timedelta(seconds=2 * n)
+
+        two = timedelta(seconds=2)
+        double.__module__ = "jobs"
+        with testing.local(double):
+            for result in (double.enqueue(1), double.delay(n=1), asyncio.run(double.aenqueue(1)), double.submit(1), double.options(retries=1).enqueue(1)):
+                self.assertEqual(result.get(), two)
+            self.assertEqual((double(1), Socket(double)(1)), (two, 2.0))
+            self.assertEqual((double.map([1, 2]).enqueue().get(), double.step().run(3)), ([2, 4], 6))
 
     def test_a_key_runs_once(self):
         ran = []
@@ -296,11 +274,11 @@ class Calls(unittest.TestCase):
                 Socket("nowhere")(1)
 
     def test_what_a_function_sends_belongs_to_its_run(self):
-        class Noted(_wire.Here):
+        class Noted(_client.Here):
             def call(self, request):
                 return {"id": "1", "state": "finished", "result": json.dumps(request.get("tracking"))}
 
-        before = _wire.use(Noted())
+        before = _client.use(Noted())
         try:
             with mock.patch.dict(os.environ, FLOW_TRACKING="the run"):
                 self.assertEqual(Socket("x")(1), "the run")
@@ -308,7 +286,7 @@ class Calls(unittest.TestCase):
                 self.assertEqual(Socket("x").options(tracking="another")(1), "another")
             self.assertIsNone(Socket("x")(1))
         finally:
-            _wire.use(before)
+            _client.use(before)
 
     def test_a_stream_does_not_wait_for_more_input_with_a_value_at_hand(self):
         def slow():
@@ -329,10 +307,10 @@ class Calls(unittest.TestCase):
             pass
 
     def test_what_a_node_says_is_told_before_that_another_is_down(self):
-        network = _wire.Network("127.0.0.1:1,127.0.0.1:2")
-        answers = [(503, {"code": "unavailable", "message": "a majority is missing"}), ConnectionRefusedError()]
-        with mock.patch.object(network, "_exchange", side_effect=answers), self.assertRaisesRegex(ConnectionError, "a majority is missing"):
-            network.ask("Tasks/Run", {}, patience=0)
+        request, response = _client.Request(_client.Network("127.0.0.1:1,127.0.0.1:2"), "Tasks/Run", {}, retry_for=0), _http.Response()
+        response.status, response.body = 503, b'{"code": "unavailable", "message": "a majority is missing"}'
+        self.assertEqual(request.received(response), 0)
+        self.assertRaisesRegex(ConnectionError, "a majority is missing", request.failed, ConnectionRefusedError(), connected=False)
 
     def test_slips_with_types(self):
         with testing.local(FUNCTIONS):
@@ -433,7 +411,7 @@ class Mistakes(unittest.TestCase):
                 self.assertRaisesRegex(Refused, "in quotes", method, path)
 
     def test_get_takes_a_time_as_text(self) -> None:
-        self.assertRaisesRegex(TimeoutError, "after 0.001 s", Result(network=object()).get, "1ms")
+        self.assertRaisesRegex(TimeoutError, "after 0.001 s", Result("17", network=mock.Mock(**{"ask.return_value": {"state": "running"}})).get, "1ms")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """The package against a real node, on loopback: FLOW_BIN names the folder with node and flowcli, FLOW_TEST_PORT a port."""
 
 import asyncio
+import collections
 import contextlib
 import itertools
 import json
@@ -12,6 +13,7 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.error
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -20,9 +22,10 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "sdk/python"), str(Path(__file__).parent)]
 
+from fake_node import FakeNode, one_request, status  # noqa: E402
 from test_local import plain  # noqa: E402
 
-from elasticcode import Cancelled, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, connect, event, parallel, pipeline, testing  # noqa: E402
+from elasticcode import Cancelled, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, _client, connect, event, flush, parallel, pipeline, testing  # noqa: E402
 from pyfi.client import api  # noqa: E402
 from pyfi.client.decorators import ProcessorBase, plug, processor, socket  # noqa: E402
 
@@ -37,8 +40,9 @@ def send(n):
         Socket("pyfi.processors.sample.emit_two").submit(i)
 """
 
-STORE = """from dataclasses import dataclass
-from elasticcode import task
+STORE = """import io, time, urllib.error
+from dataclasses import dataclass
+from elasticcode import Socket, task, this_call
 
 @dataclass
 class Order:
@@ -47,6 +51,25 @@ class Order:
 def price(thing):
     print(thing)
     return {"pen": 3}[thing]
+
+def once(n):
+    return 1 // n
+
+def mistypes(reads):
+    result = Socket("store.mistyped").submit()
+    if reads:
+        result.exception()
+    return "done"
+
+async def mistypes_in_a_coroutine(reads):
+    return mistypes(reads)
+
+def trains():
+    this_call().progress(3, 8)
+    time.sleep(600)
+
+def fetches():
+    raise urllib.error.HTTPError("http://shop.test/", 404, "Not Found", {}, io.BytesIO()) from KeyError("page")
 
 def plain(order: Order):
     return order.count
@@ -101,6 +124,7 @@ class Node(unittest.TestCase):
         node = undo.enter_context(testing.node("store", directory=repository, port=int(os.environ.get("FLOW_TEST_PORT", 0))))
         shutil.copytree(node.directory / "run", directory / "elasticflow", copy_function=os.link, dirs_exist_ok=True)  # a hard link shares its lock
         cls.network = connect()  # as flowcli finds it
+        undo.callback(cls.network.close)
         cls.repository = repository.as_uri()
         node.flowcli("spawn", "-g", cls.repository, "-m", "pyfi.processors.sample")
 
@@ -188,7 +212,7 @@ class Node(unittest.TestCase):
         self.assertEqual(asyncio.run(together()), list(range(300)))
 
     def test_threads_wait_together(self):
-        with ThreadPoolExecutor(100) as threads:  # their calls go in batches, and end at about the same time
+        with ThreadPoolExecutor(100) as threads:
             self.assertEqual(list(threads.map(sample("emit_one"), range(2000))), list(range(2000)))
 
     def test_a_key_is_one_call(self):
@@ -218,10 +242,66 @@ class Node(unittest.TestCase):
         sent = self.network.ask("Tasks/ListCalls", {"socket": SAMPLE + "emit_two", "rows": 256})["calls"]
         self.assertIn("last word", [Result(call["id"]).get() for call in sent])
 
-    def test_a_process_is_told_of_a_refusal_that_it_has_not_asked_for(self):
-        program = "from elasticcode import Socket; Socket('asked').submit().exception(); Socket('mistyped').submit()"
+    def test_a_rejected_call_is_logged(self):
+        program = "from elasticcode import Socket; Socket('mistyped').submit()"
         child = subprocess.run([sys.executable, "-c", program], env={**os.environ, "PYTHONPATH": str(ROOT / "sdk/python")}, capture_output=True, text=True, check=True)
-        self.assertRegex(child.stderr, r"^elasticcode: a call was not accepted: .*mistyped: there is no such socket.*\n$")
+        self.assertRegex(child.stderr, r"could not submit a call to socket mistyped \(key .*\): .*mistyped: there is no such socket")
+
+    def test_a_call_with_wrong_arguments_fails_alone(self):
+        with self.assertLogs("elasticcode"):
+            with one_request():
+                results = [sample("emit_one").submit(*arguments) for arguments in ([1], [1, 2, 3], [3])]
+            self.assertRaisesRegex(ValueError, "wrong arguments", flush)
+        self.assertEqual((results[0].get(60), results[2].get(60)), (1, 3))
+
+    def test_a_lost_response_results_in_one_call(self):
+        proxy, node, lost = FakeNode(), self.network, set()
+        self.addCleanup(proxy.stop)
+
+        def forward(handler):
+            if legacy and handler.method in ("Send", "Wait"):
+                return status(404)(handler)
+            response = node.ask(handler.path.removeprefix("/flow.v1."), json.loads(handler.body), wait=20)
+            if handler.method in ("Run", "Submit", "SubmitBatch", "Send", "Rerun", "RedriveDead") and (handler.method, handler.body) not in lost:
+                lost.add((handler.method, handler.body))
+                return status(502)(handler)
+            status(200, json.dumps(response))(handler)
+
+        def count():
+            return int(node.ask("Tasks/ListCalls", {"socket": "store.once", "rows": 1, "page": 1}).get("total", 0))
+
+        once, tree = Socket("store.once").options(enqueue_timeout=60), Socket("store.once").step().options(enqueue_timeout=60)
+        proxy.always = collections.defaultdict(lambda: forward)
+        for legacy in (False, True):  # noqa: B007
+            before = count()
+            self.addCleanup(connect(proxy.url).close)
+            try:
+                results = [once.enqueue(1), asyncio.run(once.aenqueue(1)), once.submit(1), tree.enqueue(1), tree.submit(1)]
+                self.assertEqual([once(1), *(result.get(60) for result in results), *once.stream([1, 1])], [1] * 8)
+                for failed in (once.enqueue(0), tree.enqueue(0)):
+                    failed.exception(60)
+                    self.assertIsInstance(failed.rerun().exception(60), ZeroDivisionError)
+            finally:
+                _client.use(node)
+            self.assertEqual(count() - before, 12)
+        self.assertEqual(len({method for method, _ in lost}), 6)
+
+    def test_an_unread_submission_error_fails_the_attempt(self):
+        for function in ("store.mistypes", "store.mistypes_in_a_coroutine"):
+            self.assertRaisesRegex(NotFound, "no such socket", Socket(function), False)
+            self.assertEqual(Socket(function)(True), "done")
+
+    def test_a_call_with_its_own_retries_shows_the_functions_progress(self):
+        call, end = Socket("store.trains").options(retries=2).enqueue(), time.monotonic() + 60
+        self.addCleanup(call.cancel)
+        while call.progress != (3, 8):
+            self.assertLess(time.monotonic(), end, call.progress)
+
+    def test_an_exception_keeps_its_attributes_and_cause(self):
+        for target in (Socket("store.fetches"), Socket("store.fetches").options(retries=0)):
+            error = target.enqueue().exception(60)
+            self.assertIsInstance(error, urllib.error.HTTPError)
+            self.assertEqual((error.code, type(error.cause).__name__, repr(error)), (404, "KeyError", "<HTTPError 404: 'Not Found'>"))
 
     def test_asyncio_waits_for_results_as_for_tasks(self):
         async def first_failure():

@@ -314,12 +314,12 @@ class Together:
         if runner.forked:
             os._exit(0)
         call.over = True
-        sending = sys.modules.get("elasticcode._batch")
-        if sending and not call.interrupted:  # what the function has submitted is durable before its call ends
+        if runner.submits() and not call.interrupted:
             try:
-                await self.loop.run_in_executor(self.drains, copy_context().run, sending.sender().drain)
-            except asyncio.CancelledError:
-                pass
+                await self.loop.run_in_executor(self.drains, copy_context().run, runner.flush)
+            except (Exception, asyncio.CancelledError) as raised:
+                if outcome in (OK, TREE):  # the function's own error comes first
+                    outcome, result, others = runner.failed(function, raised)
         if call.interrupted:  # whatever the function made of it
             outcome, result, others = INTERRUPTED, b"", others[:3] + (b"", b"")
         texts = (result, call.log.take()) + others

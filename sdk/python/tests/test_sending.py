@@ -1,0 +1,344 @@
+"""No way to send a call loses or doubles it, whatever the server does."""
+
+import asyncio
+import contextlib
+import logging
+import socket
+import sys
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest import mock
+
+sys.path.insert(0, str(Path(__file__).parent))
+
+from fake_node import WAIT, Handler, WithFakeNode, after_applying, cut_short, disconnect, node_error, one_request, stall, status  # noqa: E402
+
+from elasticcode import Denied, Full, Refused, Socket, Unreachable, _client, _mux, _outbox, flush  # noqa: E402
+
+f, g = Socket("f").options(enqueue_timeout=WAIT), Socket("g").options(enqueue_timeout=WAIT)
+
+
+def batch(value):
+    with one_request():
+        results = [f.submit(value), g.submit(1), g.submit(2)]
+    flush()
+    return results[0].get(WAIT)
+
+
+async def aenqueue(target, value):
+    return await (await target.aenqueue(value))
+
+
+# Each sends one call with a value to the socket f or as a workflow, and returns its result.
+WAYS = {
+    "call": f,
+    "enqueue": lambda value: f.enqueue(value).get(WAIT),
+    "aenqueue": lambda value: asyncio.run(aenqueue(f, value)),
+    "submit": lambda value: f.submit(value).get(WAIT),
+    "submit with a key": lambda value: f.options(key=f"key {value}").submit(value).get(WAIT),
+    "submit with both kinds of arguments": lambda value: f.submit(value, other=1).get(WAIT),
+    "submit with others": batch,
+    "stream": lambda value: list(f.stream([value, None]))[0],
+    "run a workflow": lambda value: f.step().run(value),
+    "enqueue a workflow": lambda value: f.step().enqueue(value).get(WAIT),
+    "aenqueue a workflow": lambda value: asyncio.run(aenqueue(f.step(), value)),
+    "submit a workflow": lambda value: f.step().submit(value).get(WAIT),
+}
+LOST = {"disconnect": disconnect, "half a response": cut_short, "502": status(502), "504": status(504), "empty 200": status(200, "{}")}
+LOST.update({"unavailable": node_error("UNAVAILABLE"), "deadline": node_error("DEADLINE")})
+FAULTS = {**{f"{name} after applying": after_applying(fault) for name, fault in LOST.items()}, "503": status(503), "408": status(408), "sign-in page": status(200)}
+FAULTS.update({"429": status(429), "overload": node_error("EXHAUSTED")})
+
+
+def closed_port():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return f"127.0.0.1:{server.getsockname()[1]}"
+
+
+@contextlib.contextmanager
+def logged():
+    """Collects the package's errors."""
+    lines = []
+    handler = logging.Handler(logging.ERROR)
+    handler.emit = lambda record: lines.append(record.getMessage())
+    with mock.patch.multiple(logging.getLogger("elasticcode"), handlers=[handler], propagate=False):
+        _mux.current().failures._logged.clear()
+        yield lines
+        _mux.current().failures.log(everything=True)
+
+
+class ExactlyOnce(WithFakeNode):
+    def check_every_way(self, methods):
+        for way, send in WAYS.items():
+            for name, fault in FAULTS.items():
+                with self.subTest(way=way, fault=name):
+                    value, sent = f"{way}, {name}", len(self.node.requests)
+                    for method in methods:
+                        self.node.faults[method].clear()
+                        self.node.faults[method].append(fault)
+                    self.assertEqual(send(value), value)
+                    self.assertEqual([argument for _, argument in self.node.calls.values()].count(value), 1)
+                    self.assertTrue(any(not self.node.faults[method] for method in methods), self.node.requests[sent:])
+
+    def test_a_failed_request_is_repeated_under_its_key(self):
+        self.check_every_way(["Run", "Submit", "Send"])
+        self.assertEqual(self.node.arguments("g"), [1, 2] * len(FAULTS))
+
+    def test_the_same_against_an_older_node(self):
+        self.node.legacy = True
+        self.check_every_way(["Run", "Submit", "SubmitBatch"])
+        self.assertEqual(self.node.arguments("g"), [1, 2] * len(FAULTS))
+        self.assertLess(len(self.node.bodies("Send")), len(FAULTS))
+
+    def test_a_node_that_is_down_is_skipped(self):
+        for way, send in WAYS.items():
+            self.connect(f"{closed_port()},{self.node.url}")
+            self.assertEqual(send(way), way)
+
+    def test_a_silent_node_is_given_up(self):
+        with mock.patch.object(_client, "_RESPONSE_TIMEOUT", 0.05), mock.patch.object(_outbox, "_SEND_TIMEOUT", 0.05):
+            for way, method in (("submit", "Send"), ("call", "Run")):
+                self.node.faults[method].append(after_applying(stall))
+                self.assertEqual(WAYS[way](way), way)
+        self.assertEqual(self.node.arguments(), ["submit", "call"])
+
+    def test_an_item_with_an_unknown_outcome_is_resent_before_later_ones(self):
+        self.node.item_errors.extend(["UNAVAILABLE", "DEADLINE", "NOT_LEADER"])
+        with one_request():
+            for n in range(6):
+                (f if n % 3 else f.options(key=str(n))).submit(n)
+        flush()
+        self.assertEqual(self.node.arguments(), list(range(6)))
+
+    def test_a_response_with_too_few_results_settles_nothing(self):
+        self.node.faults["Send"].append(status(200, '{"results": [{"id": "call-99-0000"}]}'))
+        self.assertEqual(batch(7), 7)
+        self.assertEqual((self.node.arguments(), self.node.arguments("g")), ([7], [1, 2]))
+
+    def test_calls_submitted_during_a_resend_do_not_join_its_batch(self):
+        self.node.faults["Send"].append(after_applying(lambda handler: (f.submit(3), status(502)(handler))))
+        with one_request():
+            f.submit(1), f.submit(2)
+        self.node.until(lambda: len(self.node.calls) == 3)
+        flush()
+        self.assertEqual(self.node.arguments(), [1, 2, 3])
+
+    def test_threads_keep_their_order(self):
+        self.node.faults["Send"].extend([Handler.serve, after_applying(disconnect), after_applying(status(502))] * 3)
+
+        def send(thread):
+            for n in range(300):
+                (f.enqueue if n % 100 == 50 else f if n % 100 == 99 else f.submit)([thread, n])
+
+        with ThreadPoolExecutor(4) as threads:
+            list(threads.map(send, range(4)))
+        flush()
+        for thread in range(4):
+            self.assertEqual([n for sender, n in self.node.arguments() if sender == thread], list(range(300)))
+
+    def test_calls_with_different_options_share_no_batch(self):
+        with one_request():
+            f.submit(1), f.options(priority=5).submit(2), f.options(priority=5).submit(3), f.options(key="k").submit(4), f.options(key="k").submit(4)
+        flush()
+        items = [item.get("run") or item["batch"] for item in self.node.bodies("Send")[0]["items"]]
+        self.assertEqual([(item["data"], item.get("priority")) for item in items], [("[1]", None), (["[2]", "[3]"], 5), ("[4]", None), ("[4]", None)])
+        self.assertEqual(self.node.arguments(), [1, 2, 3, 4])
+
+    def test_batches_and_requests_stay_within_their_limits(self):
+        with one_request():
+            results = [f.submit(n) for n in range(5000)] + [g.submit("x" * 200_000) for _ in range(5)]
+        self.assertEqual([result.get(WAIT) for result in results[:5000]], list(range(5000)))
+        flush()
+        self.assertEqual((len(self.node.calls), len({result.id for result in results})), (5005, 5005))
+        for body in self.node.bodies("Send"):
+            self.assertLess(len(str(body)), 768 << 10)
+            self.assertLessEqual(max(len(item["batch"]["data"]) if "batch" in item else 1 for item in body["items"]), 4096)
+
+
+class Enqueue(WithFakeNode):
+    def both(self, target):
+        return target.enqueue, lambda value: asyncio.run(target.aenqueue(value))
+
+    def test_the_key_of_unreachable_makes_a_resend_safe(self):
+        for n, enqueue in enumerate(self.both(f.options(enqueue_timeout=0.2))):
+            self.node.always["Submit"] = after_applying(status(502))
+            with self.assertRaisesRegex(Unreachable, "status 502|timed out") as caught:
+                enqueue(n)
+            self.node.until(lambda n=n: n in self.node.arguments())
+            self.node.always.clear()
+            self.assertEqual(f.options(key=caught.exception.key).enqueue(n).get(WAIT), n)
+        self.assertEqual(self.node.arguments(), [0, 1])
+
+    def test_a_silent_node_ends_in_unreachable(self):
+        self.node.always["Submit"] = stall
+        for enqueue in (*self.both(f.options(enqueue_timeout=0.05)), f.step().options(enqueue_timeout="50ms").enqueue):
+            self.assertRaisesRegex(Unreachable, "timed out", enqueue, 1)
+
+    def test_a_silent_node_leaves_time_for_another(self):
+        self.connect(f"{closed_port()},{self.node.url}")
+        request = _client.Request(_client.current(), "Tasks/Submit", {}, deadline=_client.time.monotonic() + 5)
+        self.assertLessEqual(request.timeout(), 2.5)
+
+    def test_full_means_not_accepted(self):
+        for enqueue in self.both(f):
+            self.node.faults["Submit"].append(status(429, Retry_After="3600"))
+            self.assertRaises(Full, enqueue, 1)
+        self.assertEqual(self.node.arguments(), [])
+
+    def test_throttling_after_a_lost_response_leaves_the_outcome_unknown(self):
+        for enqueue in self.both(f):
+            for lose in (disconnect, status(502), node_error("UNAVAILABLE")):
+                self.node.faults["Submit"].extend([after_applying(lose), status(429, Retry_After="3600")])
+                self.assertRaises(Unreachable, enqueue, 1)
+
+    def test_a_rejection_is_raised_without_a_retry(self):
+        for enqueue in self.both(f):
+            self.assertRaisesRegex(Refused, "bad argument", enqueue, "bad")
+            for code, error in ((403, Denied), (413, Refused), (404, Refused)):
+                self.node.faults["Submit"].append(status(code))
+                self.assertRaisesRegex(error, f"status {code}", enqueue, 1)
+        self.assertEqual((len(self.node.requests), self.node.calls), (8, {}))
+
+    def test_it_does_not_overtake_the_threads_submitted_calls(self):
+        self.node.capacity["f"] = 0
+        f.submit(1)
+        for enqueue in self.both(f.options(enqueue_timeout=0.05)):
+            self.assertRaisesRegex((Full, Unreachable), "earlier calls of this thread to f", enqueue, 2)
+        self.assertEqual(self.node.bodies("Submit"), [])
+        self.node.capacity.clear()
+        asyncio.run(f.aenqueue(3))
+        self.assertEqual(self.node.arguments(), [1, 3])
+
+    def test_aenqueue_leaves_the_loop_running(self):
+        async def main():
+            loop, arrived, proceed = asyncio.get_running_loop(), asyncio.Event(), threading.Event()
+            self.node.faults["Submit"].append(lambda handler: (loop.call_soon_threadsafe(arrived.set), proceed.wait(WAIT), handler.serve()))
+            sending = asyncio.ensure_future(f.aenqueue(1))
+            await arrived.wait()
+            self.assertFalse(sending.done())
+            proceed.set()
+            await sending
+            await asyncio.gather(*(f.aenqueue(n) for n in range(2, 200)))  # more than there are connections
+
+        asyncio.run(main())
+        self.assertEqual(sorted(self.node.arguments()), list(range(1, 200)))
+
+
+class Submit(WithFakeNode):
+    def test_a_bad_call_does_not_take_its_batch_with_it(self):
+        for self.node.legacy in (False, True):
+            self.node.calls.clear()
+            with logged() as lines:
+                with one_request():
+                    results = [f.submit(value) for value in (1, "bad", 2)] + [f.options(priority=1).submit(3)]
+                self.assertRaisesRegex(Refused, "bad argument", flush)
+            self.assertEqual([result.exception(WAIT) is None for result in results], [True, False, True, True])
+            self.assertEqual((self.node.arguments(), results[2].get()), ([1, 2, 3], 2))
+            self.assertRegex("\n".join(lines), r"^could not submit a call to socket f \(key [0-9a-f-]{36}\): bad argument$")
+
+    def test_a_batch_that_may_be_accepted_is_never_split(self):
+        rejected = status(200, '{"results": [{"error": {"kind": "INVALID", "reason": "the function has changed"}}]}')
+        for lose in (after_applying(status(502)), after_applying(status(200, '{"results": [{}]}')), None):
+            self.node.calls.clear()
+            self.node.faults["Send"].extend([lose or Handler.serve, rejected])
+            self.node.item_errors.extend([] if lose else ["UNAVAILABLE"])
+            with logged():
+                with one_request():
+                    f.submit(1), f.submit(2)
+                self.assertRaisesRegex(Refused, "has changed", flush)
+            self.assertEqual(self.node.arguments(), [1, 2])
+
+    def test_a_bad_option_does_not_take_other_sockets_with_it(self):
+        for priority in ("high", object()):
+            with logged():
+                with one_request():
+                    good, bad = g.submit(1), f.options(priority=priority).submit(2)
+                self.assertEqual(good.get(WAIT), 1)
+                self.assertRaises(Refused, bad.get, WAIT)
+
+    def test_a_proxys_size_limit_fails_only_what_exceeds_it(self):
+        self.node.always["Send"] = lambda handler: (status(413) if len(handler.body) > 2000 else Handler.serve)(handler)
+        with logged():
+            with one_request():
+                results = [f.submit("x" * size) for size in (1000, 3000, 1000)] + [g.submit(1)]
+            self.assertEqual([result.exception(WAIT) is None for result in results], [True, False, True, True])
+
+    def test_flush_raises_each_unread_error_once(self):
+        with logged():
+            first, read, last = (f.options(key=key).submit("bad") for key in "abc")
+            self.assertRaises(Refused, lambda: read.id)
+            for result in (first, last):
+                with self.assertRaises(Refused) as caught:
+                    flush()
+                self.assertIs(caught.exception, result.error)
+            flush()
+
+    def test_a_rejection_is_logged_unasked_and_repeats_are_counted(self):
+        with logged() as lines, mock.patch("elasticcode._failures._LOG_INTERVAL", WAIT):
+            results = [f.options(key=f"k{n}").submit("bad") for n in range(50)]
+            for result in results:
+                result.exception(WAIT)
+            self.assertEqual(lines, ["could not submit a call to socket f (key k0): bad argument"])
+        self.assertEqual(lines[1:], ["could not submit 49 calls to socket f (last key k49): bad argument"])
+
+    def test_a_denied_request_fails_all_its_calls(self):
+        self.node.faults["Send"].append(status(401))
+        with logged():
+            with one_request():
+                results = [f.submit(1), f.submit(2), g.submit(3)]
+            self.assertEqual([type(result.exception(WAIT)) for result in results], [Denied] * 3)
+
+    def test_calls_fail_after_the_retry_timeout(self):
+        self.node.capacity["f"] = 0
+        with logged() as lines, mock.patch.object(_client, "RETRY_TIMEOUT", 0.05):
+            f.submit(1)
+            self.assertRaisesRegex(Full, "not accepted within", flush)
+            self.node.always["Send"] = after_applying(status(502))
+            error = g.submit(2).exception(WAIT)
+        self.assertIsInstance(error, Unreachable)
+        self.assertEqual(len(lines), 2)
+        g.options(key=error.key).enqueue(2)
+        self.assertEqual(self.node.arguments("g"), [2])
+
+    def test_a_full_mailbox_holds_back_only_its_socket(self):
+        for self.node.legacy in (False, True):
+            self.node.calls.clear()
+            self.node.capacity["f"] = 1
+            with one_request():
+                results = [f.submit(1), f.submit(2), f.options(priority=1).submit(3)]
+            self.assertEqual((g.submit(4).get(WAIT), self.node.arguments()), (4, []))
+            self.node.capacity.clear()
+            self.assertEqual([result.get(WAIT) for result in results], self.node.arguments())
+
+    def test_a_batch_that_finds_no_space_is_sent_call_by_call(self):
+        self.node.capacity["f"] = 2
+        with mock.patch.object(_outbox, "_SPLIT_AFTER", 0):
+            with one_request():
+                f.submit(1), f.submit(2), f.submit(3)
+            self.node.until(lambda: self.node.arguments() == [1, 2])
+            self.node.capacity.clear()
+            flush()
+        self.assertEqual(self.node.arguments(), [1, 2, 3])
+
+    def test_a_full_buffer_blocks_a_thread_and_raises_in_an_event_loop(self):
+        async def submit():
+            f.submit("in a loop")
+
+        for limit in ({"MAX_CALLS": 3}, {"MAX_BYTES": 3 * _outbox.size_of("[0]")}):
+            self.node.calls.clear()
+            self.node.capacity["f"] = 0
+            with mock.patch.multiple(_outbox, **limit), ThreadPoolExecutor(1) as thread:
+                f.submit(0), f.submit(1), f.submit(2)
+                self.assertRaisesRegex(Full, "too many unsent calls", asyncio.run, submit())
+                blocked = thread.submit(f.submit, 3)
+                self.node.until(lambda: _mux.current().outbox.on_progress)
+                self.assertFalse(blocked.done())
+                self.node.capacity.clear()
+                self.assertEqual(blocked.result(WAIT).get(WAIT), 3)
+            self.assertEqual(self.node.arguments(), [0, 1, 2, 3])
+
+
+if __name__ == "__main__":
+    unittest.main()

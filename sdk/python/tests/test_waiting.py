@@ -1,0 +1,126 @@
+"""Many waits share a few connections, and none delays another."""
+
+import asyncio
+import queue
+import sys
+import threading
+import unittest
+from pathlib import Path
+from unittest import mock
+
+sys.path.insert(0, str(Path(__file__).parent))
+
+from fake_node import WAIT, WithFakeNode, cut_short, disconnect, node_error, one_request, status  # noqa: E402
+
+from elasticcode import Denied, Gone, Socket, Timeout, Unreachable, _client, _mux, _waits  # noqa: E402
+
+f = Socket("f")
+
+
+async def wait(result):
+    return await asyncio.wait_for(result, WAIT)
+
+
+def open_waits():
+    """Returns how many calls each open Tasks/Wait has, as the I/O thread sees it after its pending work."""
+    mux, answer = _mux.current(), queue.SimpleQueue()
+    loop = mux._started()
+    loop.call_soon(lambda: (mux.waits.send(loop), answer.put([len(groups) for groups in mux.waits._open.get(_client.current(), {}).values()])))
+    return answer.get(timeout=WAIT)
+
+
+class Waiting(WithFakeNode):
+    def test_a_quick_call_ends_while_many_others_are_awaited(self):
+        async def main():
+            slow = []
+            for _ in range(40):
+                slow.append(asyncio.ensure_future(f.enqueue("slow")))
+                self.assertEqual(await wait(f.submit(1)), 1)
+            self.assertEqual(sum(open_waits()), 40)
+            self.assertLessEqual(len(open_waits()), _waits._MAX_OPEN)
+            self.node.release()
+            self.assertEqual(await asyncio.gather(*slow), ["slow"] * 40)
+
+        asyncio.run(main())
+
+    def test_a_wait_has_a_limited_number_of_items(self):
+        async def main():
+            self.assertEqual(await asyncio.gather(*(f.options(key=str(n)).submit(n) for n in range(50))), list(range(50)))
+
+        with mock.patch.object(_waits, "_MAX_ITEMS", 7):
+            asyncio.run(main())
+        self.assertLessEqual(max(len(body["items"]) for body in self.node.bodies("Wait")), 7)
+
+    def test_cancelling_an_await_closes_its_wait(self):
+        async def main():
+            result = f.enqueue("slow")
+            waiting = asyncio.ensure_future(result)
+            await asyncio.sleep(0)
+            self.assertEqual(open_waits(), [1])
+            waiting.cancel()
+            await asyncio.wait([waiting])
+            self.assertEqual(open_waits(), [])
+            self.node.release()
+            self.assertEqual(await wait(result), "slow")
+
+        asyncio.run(main())
+
+    def test_each_call_of_a_batch_gets_its_own_outcome(self):
+        for self.node.legacy in (False, True):
+            for get in (lambda result: result.get(WAIT), lambda result: asyncio.run(wait(result))):
+                self.node.released = False
+                with one_request():
+                    slow, large, quick = (f.submit(value) for value in ("slow", "large", 3))
+                self.assertEqual((get(quick), get(large)), (3, "large"))
+                self.assertRaisesRegex(Timeout, "it goes on", slow.get, 0.01)
+                self.node.release()
+                self.assertEqual(get(slow), "slow")
+                with one_request():
+                    kept, dropped = f.submit(1), f.submit("dropped")
+                self.assertEqual(get(kept), 1)
+                self.assertRaises(Gone, get, dropped)
+                self.assertEqual(get(f.submit("large")), "large")
+
+    def test_a_zero_timeout_returns_an_ended_call(self):
+        with one_request():
+            results = [f.submit(1), f.submit(2)]
+        self.assertEqual([result.id and result.get(0) for result in results], [1, 2])
+
+    def test_a_wait_survives_failures(self):
+        self.node.faults["Wait"].extend([disconnect, cut_short, status(504), status(429), node_error("UNAVAILABLE"), status(200, '{"results": [{"item": 9}]}')])
+        result = f.enqueue(1)
+        self.node.item_errors.append("UNAVAILABLE")
+        self.assertEqual(asyncio.run(wait(result)), 1)
+        self.assertEqual([body["timeout"] for body in self.node.bodies("Wait")[:2]], [20_000, 1000])  # a proxy may cut off long polls
+
+    def test_a_failed_wait_can_be_repeated(self):
+        result = f.enqueue(1)
+        self.node.faults["Wait"].append(status(403))
+        self.assertRaises(Denied, asyncio.run, wait(result))
+        self.node.item_errors.append("UNAVAILABLE")
+        with mock.patch.object(_client, "RETRY_TIMEOUT", 0):
+            self.assertRaises(Unreachable, asyncio.run, wait(result))
+        self.assertEqual(asyncio.run(wait(result)), 1)
+
+    def test_callbacks_may_block_and_raise(self):
+        values, slow = queue.SimpleQueue(), f.enqueue("slow")
+
+        def removed(_):
+            values.put("removed")
+
+        slow.add_done_callback(lambda _: 1 / 0)
+        slow.add_done_callback(removed)
+        slow.add_done_callback(lambda result: values.put((result.get(), f.submit(2).get(WAIT), threading.current_thread().name)))
+        slow.remove_done_callback(removed)
+        with self.assertLogs("elasticcode"):
+            self.node.release()
+            self.assertEqual(values.get(timeout=WAIT), ("slow", 2, "elasticcode-callbacks"))
+
+    def test_a_callback_gets_the_error_that_ended_its_wait(self):
+        errors = queue.SimpleQueue()
+        f.enqueue("dropped").add_done_callback(lambda result: errors.put(result.error))
+        self.assertIsInstance(errors.get(timeout=WAIT), Gone)
+
+
+if __name__ == "__main__":
+    unittest.main()
