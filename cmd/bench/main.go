@@ -63,7 +63,7 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.each, "for", 5*time.Second, "time of each load")
 	f.StringVar(&rates, "rates", "500,2000", "`calls` a second of the open loops")
 	f.IntVar(&o.inFlight, "inflight", 0, "measure only with so many `calls` in flight")
-	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, finished, neighbours, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
+	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, finished, neighbours, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'Python client', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
 	f.IntVar(&o.buffered, "buffered", 1_000_000, "calls that wait when memory and restart are measured")
 	f.IntVar(&o.members, "members", 100_000, "members of the watched map")
 	f.DurationVar(&o.overload, "overload", time.Minute, "how long calls come in at three times the rate that the node can do")
@@ -79,6 +79,7 @@ func parse(args []string) (options, error) {
 	f.StringVar(&o.base.bin, "base-bin", "bin", "-bin of the baseline")
 	f.StringVar(&baseFlags, "base-flags", "", "-flags of the baseline")
 	f.BoolVar(&o.base.python, "base-python", false, "the baseline runs the Python function, to compare another language with it")
+	f.StringVar(&o.base.sdk, "base-sdk", "", "`directory` of another Python package, such as a release's sdk/python, for 'Python client' to compare submit() with")
 	f.BoolVar(&quick, "quick", false, fmt.Sprintf("a first look: %s a load, %d calls buffered", quickEach, quickBuffered))
 	if err := f.Parse(args); err != nil {
 		return o, err
@@ -186,7 +187,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, neighbours, watchedMap, waiting, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, neighbours, watchedMap, waiting, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

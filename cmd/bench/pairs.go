@@ -14,7 +14,8 @@ import (
 type baseline struct {
 	bin    string
 	flags  []string
-	python bool // it runs Python, whatever the other side runs
+	sdk    string // folder of another Python package
+	python bool   // it runs Python, whatever the other side runs
 }
 
 // side is one of the two that are compared.

@@ -29,31 +29,42 @@ print(done, time.perf_counter() - begun, time.process_time() - used)
 
 // pythonStream has one Python process call through Socket.stream of sdk/python.
 func pythonStream(ctx context.Context, w *network, socket string, inFlight int, d time.Duration) (Figure, error) {
-	python, err := pythonPath()
-	if err != nil {
-		return Figure{}, err
-	}
-	sdk, err := filepath.Abs("sdk/python")
-	if err != nil {
-		return Figure{}, err
-	}
 	want := answer
 	if socket == socketEcho {
 		want = payload
 	}
-	c := exec.CommandContext(ctx, python, "-c", pythonProgram, socket, payload, want, fmt.Sprint(inFlight), fmt.Sprint(d.Seconds()))
-	c.Env = append(os.Environ(), "PYTHONPATH="+sdk, "PYTHONDONTWRITEBYTECODE=1", "FLOW_API="+strings.Join(w.Addresses(), ","))
-	var says strings.Builder
-	c.Stderr = &says
-	out, err := c.Output()
+	out, err := runPython(ctx, w, ownSDK, pythonProgram, socket, payload, want, fmt.Sprint(inFlight), fmt.Sprint(d.Seconds()))
 	if err != nil {
-		return Figure{}, fmt.Errorf("a Python program with the package of %s: %w\n%s", sdk, err, says.String())
+		return Figure{}, err
 	}
 	var took, used float64
 	f := Figure{InFlight: inFlight}
-	if _, err := fmt.Sscan(string(out), &f.Done, &took, &used); err != nil {
+	if _, err := fmt.Sscan(out, &f.Done, &took, &used); err != nil {
 		return f, fmt.Errorf("read %q: %w", out, err)
 	}
 	f.PerSec, f.Own = float64(f.Done)/took, 1e6*used/float64(max(f.Done, 1))
 	return f, nil
+}
+
+// ownSDK is the folder of this tree's Python package.
+const ownSDK = "sdk/python"
+
+// runPython runs a program against the network with the package in the folder sdk, and returns its output.
+func runPython(ctx context.Context, w *network, sdk, program string, args ...string) (string, error) {
+	python, err := pythonPath()
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(filepath.Join(sdk, "elasticcode")); err != nil { // or Python might import an installed package
+		return "", fmt.Errorf("find the Python package: %w", err)
+	}
+	c := exec.CommandContext(ctx, python, append([]string{"-c", program}, args...)...)
+	c.Env = append(os.Environ(), "PYTHONPATH="+sdk, "PYTHONDONTWRITEBYTECODE=1", "FLOW_API="+strings.Join(w.Addresses(), ","))
+	var stderr strings.Builder
+	c.Stderr = &stderr
+	out, err := c.Output()
+	if err != nil {
+		return "", fmt.Errorf("run a Python program with the package in %s: %w\n%s", sdk, err, stderr.String())
+	}
+	return string(out), nil
 }
