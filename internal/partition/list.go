@@ -2,12 +2,14 @@ package partition
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/gate"
 	"github.com/elasticcode/flow/internal/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -67,6 +69,8 @@ type listing struct {
 	view   kv.View
 	socket string
 	states states
+	name   string           // of the listed workflows; empty: any
+	named  []*socket.Socket // listed instead of socket, if not nil
 	run    messages.CallID
 	byRun  bool // the run's index is read, and not those of the sockets
 	ascend bool
@@ -77,6 +81,12 @@ type listing struct {
 
 func newListing(view kv.View, q *messages.ListCallsRequest) *listing {
 	l := &listing{view: view, socket: q.Socket, states: readStates(q.States, q.Unfinished), ascend: q.Ascend, sight: q.Sight}
+	switch {
+	case q.Socket == messages.WorkflowSocket:
+		l.name = q.Name
+	case q.Name != "":
+		l.socket, l.named = q.Name, socketsNamed(view, q.Name)
+	}
 	if q.Since > 0 {
 		l.first = firstSince(view, q.Since)
 	}
@@ -192,11 +202,18 @@ func (l *listing) places(s seqrange.Range) func(func(uint64) bool) {
 
 // indexed says that ranges holds exactly the calls of the list.
 func (l *listing) indexed() bool {
-	return l.sight == nil && l.search == nil && (l.run.IsZero() || l.socket == "" && l.states == every)
+	return l.sight == nil && l.search == nil && l.name == "" && (l.run.IsZero() || l.socket == "" && l.states == every)
 }
 
 func (l *listing) matches(rec *call.Record) bool {
-	return l.indexed() || (l.socket == "" || rec.Socket == l.socket) && l.states.has(rec.State) && l.inRun(rec) && l.sees(rec) && l.search.finds(l.view, rec)
+	return l.indexed() || l.ofSocket(rec) && l.states.has(rec.State) && l.inRun(rec) && l.sees(rec) && l.search.finds(l.view, rec)
+}
+
+func (l *listing) ofSocket(rec *call.Record) bool {
+	if l.named != nil {
+		return slices.ContainsFunc(l.named, func(k *socket.Socket) bool { return k.ID == rec.Socket })
+	}
+	return l.socket == "" || rec.Socket == l.socket && (l.name == "" || rec.Name == l.name)
 }
 
 func (l *listing) inRun(rec *call.Record) bool {

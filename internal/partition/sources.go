@@ -83,10 +83,14 @@ func (l *listing) ever(from uint64) iter.Seq[seqrange.Range] {
 	running := uint64(0)
 	for _, k := range l.sockets() {
 		sources = append(sources, l.rollSources(k, from)...)
-		running += k.Counts.Running
+		if l.socket == "" {
+			running += k.Counts.Running
+		} else if l.states.has(messages.CallState_RUNNING) && k.Counts.Running > 0 {
+			sources = append(sources, l.ones(calls.Running(l.view, k.ID), from))
+		}
 	}
 	if l.states.has(messages.CallState_RUNNING) && running > 0 {
-		sources = append(sources, l.ones(calls.Running(l.view, l.socket), from))
+		sources = append(sources, l.ones(calls.Running(l.view, ""), from))
 	}
 	return l.merge(sources)
 }
@@ -114,6 +118,9 @@ func (l *listing) runIsLarger() bool {
 
 // sockets gives the listed socket, or all, as they stand: there may be thousands.
 func (l *listing) sockets() []*socket.Socket {
+	if l.named != nil {
+		return l.named
+	}
 	if l.socket == "" {
 		return socket.States(l.view)
 	}
@@ -121,6 +128,17 @@ func (l *listing) sockets() []*socket.Socket {
 		return []*socket.Socket{k}
 	}
 	return nil
+}
+
+// socketsNamed returns the sockets and queues with a name, including deleted ones. It never returns nil.
+func socketsNamed(view kv.View, name string) []*socket.Socket {
+	named := []*socket.Socket{}
+	for _, k := range socket.All(view) {
+		if k.Config.Name == name && k.Stage != socket.Workflow {
+			named = append(named, k)
+		}
+	}
+	return named
 }
 
 // rollSources gives a socket's calls in the states that are asked for, but for those that run.
@@ -256,7 +274,7 @@ func (l *listing) foremost(heads []head) (at int) {
 // total is how many calls the list has: from the counters, but for a run, since a time, and for who
 // may not see all.
 func (l *listing) total() (n uint64) {
-	if !l.run.IsZero() || l.sight != nil || l.first > 0 {
+	if !l.run.IsZero() || l.sight != nil || l.first > 0 || l.name != "" {
 		return l.totalOfRun()
 	}
 	return l.inStates()

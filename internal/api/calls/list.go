@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"errors"
 
 	"connectrpc.com/connect"
 
@@ -98,7 +99,7 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 // callQuery is the request as a partition gets it: the socket by its id, the
 // rest checked.
 func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
-	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal}
+	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal, Name: m.Name}
 	for _, word := range m.States {
 		if _, ok := stateOf(word); !ok {
 			return nil, messages.Errorf(messages.Invalid, op, "calls", "there is no state %q", word).
@@ -114,6 +115,16 @@ func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCall
 	}
 	if query.Awaiting = m.Awaiting; m.Workflows || m.Awaiting {
 		query.Socket = messages.WorkflowSocket
+	} else if m.Name != "" {
+		// Partitions go by the name. Nodes of an earlier release ignore it, and list this socket.
+		switch to, err := s.sockets.Find(ctx, op, m.Name); {
+		case err == nil:
+			query.Socket = to.ID
+		case errors.Is(err, messages.NotFound):
+			query.Socket = "deleted " + m.Name
+		default:
+			return nil, err
+		}
 	} else if m.Socket != "" {
 		to, err := s.sockets.Find(ctx, op, m.Socket)
 		if err != nil {

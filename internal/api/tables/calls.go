@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -24,9 +25,18 @@ func (r *reading) call() *Table {
 			columns[i].Orders = Always
 		case "state":
 			columns[i].Orders = Alone
+		case "socket":
+			columns[i].Orders = Along
 		}
 	}
-	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openCalls}
+	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openCalls, rowID: callRowID}
+}
+
+func callRowID(row any) (int64, error) {
+	if g, ok := row.(*group); ok {
+		return g.rowID()
+	}
+	return hashID(row.(call).Id), nil
 }
 
 // socketOf gives a call's socket; nil: it is gone, or whoever asks may not see it.
@@ -95,10 +105,62 @@ func (r *reading) openCalls(ctx context.Context, q *Query) (Rows, error) {
 		return r.countCalls(ctx, q, request)
 	}
 	rows := r.listCalls(ctx, request, q.Most)
-	if q.By == "state" {
-		return byState(q, rows)
+	if request.Name != "" {
+		workflows := r.listCalls(ctx, workflowsOf(request), q.Most)
+		if q.By == "received" {
+			return byReceived(q.Order, rows, workflows), nil
+		}
+		rows = concat(rows, workflows)
 	}
-	return rows, nil
+	if q.By != "state" {
+		return rows, nil
+	}
+	groups, err := groupCalls(rows)
+	return byState(q.Order, groups), err
+}
+
+// workflowsOf returns the request for the workflows that have the name which a request selects.
+// They belong to no socket, so they are a second list.
+func workflowsOf(request *messages.ListCallsRequest) *messages.ListCallsRequest {
+	workflows := proto.CloneOf(request)
+	workflows.Workflows, workflows.NoTotal = true, true
+	return workflows
+}
+
+// concat returns the rows of a, and then those of b.
+func concat(a, b Rows) Rows {
+	return func() (any, error) {
+		if row, err := a(); row != nil || err != nil {
+			return row, err
+		}
+		return b()
+	}
+}
+
+// byReceived merges two lists of calls that are both in that order.
+func byReceived(order Order, a, b Rows) Rows {
+	lists, heads := [2]Rows{a, b}, [2]call{}
+	return func() (any, error) {
+		for i, list := range lists {
+			if heads[i] != nil {
+				continue
+			}
+			row, err := list()
+			if err != nil {
+				return nil, err
+			}
+			heads[i], _ = row.(call)
+		}
+		first := 0
+		if heads[0] == nil || heads[1] != nil && (heads[1].Received < heads[0].Received) == (order == Ascending) {
+			first = 1
+		}
+		next := heads[first]
+		if heads[first] = nil; next == nil {
+			return nil, nil
+		}
+		return next, nil
+	}
 }
 
 // oneCall gives a call by its id, or none: whoever asks may not see it, or there is none.
@@ -109,8 +171,12 @@ func (r *reading) oneCall(ctx context.Context, id string) (Rows, error) {
 	if err == nil {
 		found, err = r.Calls.GetCall(ctx, connect.NewRequest(request))
 	}
+	atGate := false
+	if err == nil {
+		atGate, err = r.isGateMessage(ctx, found.Msg)
+	}
 	switch {
-	case errors.Is(err, messages.NotFound), errors.Is(err, messages.Denied), errors.Is(err, messages.Invalid):
+	case atGate, errors.Is(err, messages.NotFound), errors.Is(err, messages.Denied), errors.Is(err, messages.Invalid):
 		return list([]call(nil)), nil
 	case err != nil:
 		return nil, err
@@ -118,37 +184,55 @@ func (r *reading) oneCall(ctx context.Context, id string) (Rows, error) {
 	return list([]call{found.Msg}), r.count(1, "calls")
 }
 
+// isGateMessage reports whether GetCall has returned a message at a gate, which is in no list of calls.
+func (r *reading) isGateMessage(ctx context.Context, c call) (bool, error) {
+	if c.Joined == "" && (c.Attempts > 0 || c.State == "queued") {
+		return false, nil
+	}
+	id, err := messages.ParseCallID(c.Id)
+	if err != nil {
+		return false, err
+	}
+	record, _, err := r.Calls.Whole(ctx, &messages.CallQuery{Id: id.Bytes()}, nil)
+	return err == nil && (record.Seq == 0 || len(record.Joined) > 0), err
+}
+
 // listOf is the list that has all calls which a query chooses; nil: there are none.
 func listOf(q *Query) (*messages.ListCallsRequest, error) {
 	request := &messages.ListCallsRequest{Ascend: q.Order == Ascending && q.By == "received", Results: q.Columns["result"] || q.Columns["output"]}
 	for _, c := range q.Conditions {
-		text, _ := c.Value.(string)
 		switch c.Column {
 		case "socket", "name":
-			request.Socket = text
-		case "tracking":
-			if _, err := messages.ParseCallID(text); err != nil {
+			if request.Name = c.Value; c.Value == "" {
 				return nil, nil
 			}
-			request.Tracking = text
-		case "state":
-			if _, known := messages.CallState_value[strings.ToUpper(text)]; !known || text == "" {
-				return nil, messages.Errorf(messages.Invalid, Op, Subject, "there is no state %q", text).
-					WithHint("states are received, waiting, queued, running, finished, failed, cancelled and expired")
+		case "tracking":
+			if _, err := messages.ParseCallID(c.Value); err != nil {
+				return nil, nil
 			}
-			request.States = []string{text}
-			if strings.ToUpper(text) == messages.CallState_RUNNING.String() { // a workflow runs while its record is queued
+			request.Tracking = c.Value
+		case "state":
+			state := strings.ToLower(c.Value)
+			switch known := slices.Contains(allStates, state); {
+			case !known && c.Literal:
+				return nil, messages.Errorf(messages.Invalid, Op, Subject, "there is no state %q", c.Value).
+					WithHint("states are received, waiting, queued, running, finished, failed, cancelled and expired")
+			case !known:
+				return nil, nil
+			}
+			request.States = []string{state}
+			if state == "running" { // a workflow runs while its record is queued
 				request.States = append(request.States, "queued")
 			}
 		case "received":
-			at, ok, err := since(c.Value)
+			at, err := timeBound(c)
 			switch {
 			case err != nil:
 				return nil, err
-			case ok && c.Is == AtLeast:
+			case c.Is == AtLeast:
 				request.Since = max(request.Since, at)
-			case ok && (request.Until == 0 || at < request.Until):
-				request.Until = at + 1
+			case request.Until == 0 || at < request.Until:
+				request.Until = at
 			}
 		}
 	}
@@ -166,6 +250,7 @@ const (
 func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequest, most int64) Rows {
 	var page []call
 	until, first := request.Until, true
+	request = proto.CloneOf(request)
 	request.Rows = firstCalls
 	return func() (any, error) {
 		for len(page) == 0 {
@@ -173,10 +258,6 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 				return nil, nil
 			}
 			answer, err := r.Calls.ListCalls(ctx, connect.NewRequest(request))
-			if errors.Is(err, messages.NotFound) && request.Socket != "" { // there is no socket of this name now, and may have been
-				request.Socket = ""
-				continue
-			}
 			if err != nil {
 				return nil, err
 			}
@@ -187,7 +268,7 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 				return nil, err
 			}
 			page, first, request.PageToken = answer.Msg.Calls, false, answer.Msg.NextPageToken
-			if request.Rows = pageOfCalls; request.Results {
+			if request.Rows, request.NoTotal = pageOfCalls, true; request.Results {
 				request.Rows = withResults
 			}
 		}
@@ -197,96 +278,5 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 			return nil, nil
 		}
 		return next, nil
-	}
-}
-
-// countable says that only the number of calls in each state is wanted, of all sockets or of one, and that
-// the partitions' own figures have that.
-func (r *reading) countable(ctx context.Context, q *Query, request *messages.ListCallsRequest) (bool, error) {
-	for column := range q.Columns {
-		if column != "state" && (column != "socket" || request.Socket == "") {
-			return false, nil
-		}
-	}
-	if q.Most > 0 {
-		return false, nil
-	}
-	if sight, err := r.Guard.Sight(ctx); err != nil || sight != nil {
-		return false, err // such totals are not exact
-	}
-	// While a workflow runs, its record and that of a call which has answered with it are queued.
-	workflows, err := r.Calls.ListCalls(ctx, connect.NewRequest(&messages.ListCallsRequest{Workflows: true, Unfinished: true, Rows: 1}))
-	return err == nil && workflows.Msg.Total == 0, err
-}
-
-// allStates are the states in the order in which calls go through them: one that goes on meanwhile is rather
-// counted twice than not at all.
-var allStates = []string{"received", "waiting", "queued", "running", "finished", "failed", "cancelled", "expired"}
-
-// alike are calls that have all that is read of them in common.
-type alike struct {
-	call
-	number int64
-}
-
-// countCalls gives as many rows as there are calls. Of those of a state, one is read, and stands for all.
-func (r *reading) countCalls(ctx context.Context, q *Query, request *messages.ListCallsRequest) (Rows, error) {
-	states := allStates
-	if len(request.States) > 0 {
-		states = request.States[:1]
-	}
-	var all []alike
-	for _, state := range states {
-		counted, err := r.Calls.ListCalls(ctx, connect.NewRequest(&messages.ListCallsRequest{Socket: request.Socket, States: []string{state}, Rows: 1}))
-		if errors.Is(err, messages.NotFound) { // there may have been a socket of this name
-			return byState(q, r.listCalls(ctx, request, 0))
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(counted.Msg.Calls) > 0 {
-			all = append(all, alike{counted.Msg.Calls[0], counted.Msg.Total})
-		}
-	}
-	return inOrder(q, all), nil
-}
-
-// byState gives calls in the order of their states: no other column is read than that and the socket.
-func byState(q *Query, calls Rows) (Rows, error) {
-	var all []alike
-	for {
-		next, err := calls()
-		if err != nil {
-			return nil, err
-		}
-		if next == nil {
-			return inOrder(q, all), nil
-		}
-		c := next.(call)
-		at := slices.IndexFunc(all, func(a alike) bool { return a.State == c.State && a.Socket == c.Socket })
-		if at < 0 {
-			at, all = len(all), append(all, alike{c, 0})
-		}
-		all[at].number++
-	}
-}
-
-// inOrder gives each call as often as there are.
-func inOrder(q *Query, all []alike) Rows {
-	slices.SortStableFunc(all, func(a, b alike) int {
-		if q.Order == Descending {
-			a, b = b, a
-		}
-		return strings.Compare(a.State, b.State)
-	})
-	return func() (any, error) {
-		for len(all) > 0 && all[0].number == 0 {
-			all = all[1:]
-		}
-		if len(all) == 0 {
-			return nil, nil
-		}
-		all[0].number--
-		return all[0].call, nil
 	}
 }

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -70,21 +71,45 @@ func seconds(from, to int64) any {
 	return float64(to-from) / 1e6
 }
 
-// since reads the moment that a time column is compared with. ok is false for what only compares as text.
-func since(value any) (micros int64, ok bool, err error) {
-	text, _ := value.(string)
-	for _, layout := range []string{"2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			if _, offset := t.Zone(); offset != 0 { // the engine compares texts, and would leave out hours
-				return 0, false, messages.Errorf(messages.Invalid, Op, Subject, "times are in UTC, and %q is in another zone", text).
-					WithHint("write datetime('%s')", text)
-			}
-			return t.UnixMicro(), true, nil
+// secondsLayout is timeLayout without its zone, the only letter in a time.
+const secondsLayout = "2006-01-02 15:04:05.000000"
+
+// lastTime is the first microsecond of the year 10000, where times stop being ordered as texts.
+const lastTime = 253402300800e6
+
+// timeBound returns the first microsecond that can meet an AtLeast condition, or the first after
+// those that can meet an AtMost condition. SQL compares times as texts, so the bound is searched by
+// text: parsing would give 04:03:48Z another meaning than the engine does.
+func timeBound(c Condition) (int64, error) {
+	if err := checkTime(c.Value); err != nil {
+		return 0, err
+	}
+	text := c.Value[:min(len(c.Value), len(secondsLayout))]
+	low, high := int64(1), int64(lastTime)
+	for low < high {
+		middle := low + (high-low)/2
+		if at := time.UnixMicro(middle).UTC().Format(secondsLayout); at > text || at == text && c.Is == AtLeast {
+			high = middle
+		} else {
+			low = middle + 1
 		}
 	}
-	if len(text) > len("2006-01-02") && text[len("2006-01-02")] == 'T' { // which would come behind all times of its day
-		return 0, false, messages.Errorf(messages.Invalid, Op, Subject, "times have a space between day and hour, and %q has a T", text).
-			WithHint("write datetime('%s')", text)
+	return low, nil
+}
+
+// checkTime rejects the common ways to write a time that compare as another time.
+func checkTime(text string) error {
+	if t, err := time.Parse("2006-01-02 15:04:05Z07:00", text); err == nil {
+		if _, offset := t.Zone(); offset != 0 {
+			return messages.Errorf(messages.Invalid, Op, Subject, "times are in UTC, and %q is in another zone", text).
+				WithHint("write datetime('%s')", text)
+		}
 	}
-	return 0, false, nil
+	if day, _, found := strings.Cut(text, "T"); found {
+		if _, err := time.Parse(time.DateOnly, day); err == nil { // it would sort after all times of its day
+			return messages.Errorf(messages.Invalid, Op, Subject, "times have a space between day and hour, and %q has a T", text).
+				WithHint("write datetime('%s')", text)
+		}
+	}
+	return nil
 }

@@ -26,7 +26,7 @@ func (r *reading) dead() *Table {
 		column("attempts", "integer", "times that it was given to a worker", func(l letter) any { return l.Call.Attempts }),
 		column("tracking", "text", "the run", func(l letter) any { return l.Call.Tracking }),
 		column("node", "text", "that ran its last attempt", func(l letter) any { return l.Call.Node }),
-	}, open: r.openDead}
+	}, open: r.openDead, rowID: func(row any) (int64, error) { return hashID(row.(letter).Call.Id), nil }}
 }
 
 func (r *reading) openDead(ctx context.Context, q *Query) (Rows, error) {
@@ -37,12 +37,11 @@ func (r *reading) openDead(ctx context.Context, q *Query) (Rows, error) {
 		if c.Column != "died" {
 			continue
 		}
-		at, ok, err := since(c.Value)
+		at, err := timeBound(c)
 		if err != nil {
 			return nil, err
-		} else if ok {
-			request.Since = max(request.Since, at)
 		}
+		request.Since = max(request.Since, at)
 	}
 	var page []letter
 	first := true

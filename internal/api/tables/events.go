@@ -2,13 +2,15 @@ package tables
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/elasticcode/flow/messages"
 )
 
 // event is what happened to a call.
 type event struct {
-	call call
+	call  call
+	index int // among the call's events
 	*messages.Event
 }
 
@@ -23,7 +25,12 @@ func (r *reading) event() *Table {
 		column("node", "text", "where it happened", func(e event) any { return e.Node }),
 		column("note", "text", "more about it: the error of a failed attempt", func(e event) any { return e.Note }),
 		column("tracking", "text", "the call's run", func(e event) any { return e.call.Tracking }, Equal),
-	}, open: r.openEvents}
+	}, open: r.openEvents, rowID: eventRowID}
+}
+
+func eventRowID(row any) (int64, error) {
+	e := row.(event)
+	return hashID(e.call.Id + "/" + strconv.Itoa(e.index)), nil
 }
 
 func (r *reading) openEvents(ctx context.Context, q *Query) (Rows, error) {
@@ -43,7 +50,7 @@ func (r *reading) openEvents(ctx context.Context, q *Query) (Rows, error) {
 			of = next.(call)
 			left = of.Events
 		}
-		next := event{of, left[0]}
+		next := event{of, len(of.Events) - len(left), left[0]}
 		left = left[1:]
 		return next, nil
 	}, nil

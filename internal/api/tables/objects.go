@@ -13,6 +13,7 @@ type objects struct {
 	all    []*messages.Object
 	byName map[string][]*messages.Object // an argument's name is unique in its task alone
 	byID   map[string]*messages.Object
+	rowIDs map[*messages.Object]int64 // position in all, from 1
 }
 
 // kind reads the objects of a kind, once for a statement.
@@ -20,7 +21,7 @@ func (r *reading) kind(ctx context.Context, kind messages.Kind) (*objects, error
 	if o := r.objects[kind]; o != nil {
 		return o, nil
 	}
-	o := &objects{byName: map[string][]*messages.Object{}, byID: map[string]*messages.Object{}}
+	o := &objects{byName: map[string][]*messages.Object{}, byID: map[string]*messages.Object{}, rowIDs: map[*messages.Object]int64{}}
 	for request := (&messages.ListRequest{Kind: kind, Rows: messages.MaxPageRows}); ; {
 		page, err := r.Objects.List(ctx, connect.NewRequest(request))
 		if err != nil {
@@ -33,6 +34,7 @@ func (r *reading) kind(ctx context.Context, kind messages.Kind) (*objects, error
 			o.all = append(o.all, object)
 			o.byName[object.Name] = append(o.byName[object.Name], object)
 			o.byID[object.Id] = object
+			o.rowIDs[object] = int64(len(o.all))
 		}
 		if request.PageToken = page.Msg.NextPageToken; request.PageToken == "" {
 			r.objects[kind] = o
@@ -43,7 +45,8 @@ func (r *reading) kind(ctx context.Context, kind messages.Kind) (*objects, error
 
 // table makes the table of a kind. With names of other kinds its rows tell names in place of ids.
 func (r *reading) table(name, about string, kind messages.Kind, names []messages.Kind, columns ...Column) *Table {
-	return &Table{Name: name, About: about, Columns: append(common(), columns...), open: func(ctx context.Context, q *Query) (Rows, error) {
+	rowID := func(row any) (int64, error) { return r.objects[kind].rowIDs[row.(object)], nil }
+	return &Table{Name: name, About: about, Columns: append(common(), columns...), rowID: rowID, open: func(ctx context.Context, q *Query) (Rows, error) {
 		o, err := r.kind(ctx, kind)
 		if err != nil {
 			return nil, err

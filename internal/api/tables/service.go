@@ -25,7 +25,7 @@ const (
 // Bounds of one statement. They keep a node's memory and time for calls.
 const (
 	usualRows = 1000
-	mostRows  = 10_000
+	mostRows  = MostRead
 	mostBytes = 16 << 20         // of an answer
 	mostText  = 64 << 10         // bytes of a statement
 	mostTime  = 30 * time.Second // that one may take

@@ -6,6 +6,8 @@ package tables
 import (
 	"context"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -25,7 +27,16 @@ type Table struct {
 	About   string // what a row is
 	Columns []Column
 	open    func(ctx context.Context, q *Query) (Rows, error)
+	rowID   func(row any) (int64, error)
 }
+
+// RowID returns a number that identifies the row that was read last, in every scan of the table.
+// The engine uses it to return a row once when it matches several sides of an OR, and in outer joins.
+func (t *Table) RowID(row any) (int64, error) { return t.rowID(row) }
+
+// hashID derives a row id from a unique key. It has 63 bits, so a collision among MostRead rows has
+// a probability below one in a billion.
+func hashID(key string) int64 { return int64(xxhash.Sum64String(key) >> 1) }
 
 // Open begins to read rows. They may be more than the conditions choose: the engine looks at each again.
 func (t *Table) Open(ctx context.Context, q *Query) (Rows, error) { return t.open(ctx, q) }
@@ -37,14 +48,18 @@ type Column struct {
 	About string
 	// Takes has the conditions on it that spare the table from reading all.
 	Takes Takes
-	// Orders says that rows come in its order, if that is asked for: always, or when no other column is read but
-	// those that have one value.
+	// Orders says when the table can return its rows in the order of this column.
 	Orders Orders
 	of     func(row any) any
 }
 
 // Of gives the value in a row: nil, an int64, a float64 or a string.
-func (c *Column) Of(row any) any { return c.of(row) }
+func (c *Column) Of(row any) any {
+	if g, ok := row.(*group); ok {
+		row = g.example
+	}
+	return c.of(row)
+}
 
 // Takes is a set of conditions.
 type Takes int
@@ -61,7 +76,8 @@ type Orders int
 const (
 	Never Orders = iota
 	Always
-	Alone
+	Alone // if every other column that is read is Along
+	Along
 )
 
 // Rows gives the next row, nil at the end.
@@ -76,11 +92,13 @@ type Query struct {
 	Most       int64  // rows that are wanted at most, if each fits; 0: all
 }
 
-// Condition is one that a column takes. Value is nil, an int64, a float64 or a string.
+// Condition compares a column with a text. States and times may be compared in any case. All other
+// columns are compared byte by byte.
 type Condition struct {
-	Column string
-	Is     Takes
-	Value  any
+	Column  string
+	Is      Takes
+	Value   string
+	Literal bool // the value is written in the statement, and does not come from a row
 }
 
 // Order is the order of a column that the table says it has.
@@ -96,8 +114,7 @@ const (
 func (q *Query) text(column string) (value string, ok bool) {
 	for _, c := range q.Conditions {
 		if c.Column == column && c.Is == Equal {
-			value, _ = c.Value.(string)
-			return value, true
+			return c.Value, true
 		}
 	}
 	return "", false

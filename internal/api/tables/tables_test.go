@@ -122,8 +122,8 @@ func TestAnswersAreBounded(t *testing.T) {
 	if err != nil || len(answer.Msg.Rows) != 3 || !answer.Msg.More {
 		t.Errorf("3 rows of 5: %v, %v", answer, err)
 	}
-	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: "select 1", Rows: 10_001})); err == nil {
-		t.Error("10,001 rows can be asked for")
+	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: "select 1", Rows: 100_001})); err == nil {
+		t.Error("100,001 rows can be asked for")
 	}
 	long := "with recursive n(i) as (select 1 union all select i + 1 from n limit 9000) select i, printf('%.*c', 5000, 'x') from n"
 	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: long, Rows: 10_000})); err == nil || !strings.Contains(err.Error(), "16 MiB") {
@@ -146,6 +146,24 @@ func TestColumnsSayWhatTheyMean(t *testing.T) {
 		}
 		if _, err := s.rows("select * from " + table.Name); err != nil {
 			t.Errorf("%s: %v", table.Name, err)
+		}
+	}
+}
+
+func TestAMessageAtAGateIsNoRow(t *testing.T) {
+	s := serve(t)
+	for i, plug := range []string{"one", "two"} {
+		s.Create(&messages.Object{Name: plug, Kind: messages.Kind_KIND_PLUG, Spec: &messages.Object_Plug{Plug: &messages.Plug{
+			Source: []string{"sample.hold", "sample.fails"}[i], Target: "sample.add_two", Argument: plug}}})
+	}
+	for _, argument := range []string{"one", "two"} { // it waits, and then is joined
+		sent, err := s.Tasks.Submit(s.Within(), connect.NewRequest(&messages.RunRequest{Socket: "sample.add_two", Named: map[string]string{argument: "1"}, ToGate: true}))
+		must(t, err)
+		byID, err := s.rows("select count(*) from call where id = '" + sent.Msg.Id + "'")
+		must(t, err)
+		scanned, err := s.rows("select count(*) from call where +id = '" + sent.Msg.Id + "'")
+		if err != nil || !slices.Equal(byID, scanned) {
+			t.Errorf("argument %s: %v by id, and %v in a scan, %v", argument, byID, scanned, err)
 		}
 	}
 }

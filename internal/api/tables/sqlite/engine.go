@@ -33,7 +33,7 @@ func Select(ctx context.Context, statement string, all []*tables.Table, to table
 		return fmt.Errorf("open the engine: %w", err)
 	}
 	defer db.Close()
-	run := &run{ctx: ctx, tables: all}
+	run := &run{ctx: ctx, tables: all, collates: strings.Contains(strings.ToLower(statement), "collate")}
 	if err := run.prepare(db); err != nil {
 		return fmt.Errorf("prepare the engine: %w", err)
 	}
@@ -50,6 +50,8 @@ type run struct {
 	tables []*tables.Table
 	failed error // why a table could not be read
 	denied bool  // the statement is not one that only reads
+
+	collates bool // the statement may have a COLLATE clause
 }
 
 func (r *run) prepare(db *sqlite3.Conn) error {

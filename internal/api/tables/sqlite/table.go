@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/ncruces/go-sqlite3"
 
@@ -70,10 +71,11 @@ func (t *table) BestIndex(index *sqlite3.IndexInfo) error {
 			continue
 		}
 		is := takes[c.Op]
-		if !c.Usable || c.Column < 0 || is == 0 || t.Columns[c.Column].Takes&is == 0 {
+		if !c.Usable || c.Column < 0 || is == 0 || t.Columns[c.Column].Takes&is == 0 || !t.comparesAlike(index, i) {
 			continue
 		}
-		plan.conditions = append(plan.conditions, condition{c.Column, is})
+		_, unknown := index.RHSValue(i)
+		plan.conditions = append(plan.conditions, condition{c.Column, is, unknown == nil})
 		index.ConstraintUsage[i].ArgvIndex = len(plan.conditions)
 		if index.EstimatedCost /= 10; is == tables.Equal {
 			index.EstimatedCost, index.EstimatedRows = costOfOnes, costOfOnes
@@ -89,6 +91,15 @@ func (t *table) BestIndex(index *sqlite3.IndexInfo) error {
 	return nil
 }
 
+// comparesAlike reports whether a constraint has a collation that the table can narrow its rows by.
+func (t *table) comparesAlike(index *sqlite3.IndexInfo, constraint int) bool {
+	if t.run.collates && index.In(constraint, -1) {
+		return false // SQLite does not report the collation of IN (SELECT x COLLATE …)
+	}
+	column, collation := t.Columns[index.Constraint[constraint].Column], index.Collation(constraint)
+	return strings.EqualFold(collation, "BINARY") || strings.EqualFold(collation, "NOCASE") && (column.Name == "state" || column.Type == "time")
+}
+
 // orders says whether the table's rows can come in the order that is wanted.
 func (t *table) orders(index *sqlite3.IndexInfo) bool {
 	by := index.OrderBy[0].Column
@@ -98,13 +109,12 @@ func (t *table) orders(index *sqlite3.IndexInfo) bool {
 	if t.Columns[by].Orders != tables.Alone {
 		return t.Columns[by].Orders == tables.Always
 	}
-	others := index.ColumnsUsed &^ (1 << by)
-	for _, c := range index.Constraint {
-		if c.Usable && c.Op == sqlite3.INDEX_CONSTRAINT_EQ && c.Column >= 0 && c.Column < 63 && t.Columns[c.Column].Takes&tables.Equal != 0 {
-			others &^= 1 << c.Column
+	for i, c := range t.Columns {
+		if index.ColumnsUsed&(1<<min(i, 63)) != 0 && i != by && c.Orders != tables.Along {
+			return false
 		}
 	}
-	return others == 0
+	return true
 }
 
 // plan is how a table is to be read.
@@ -117,14 +127,19 @@ type plan struct {
 }
 
 type condition struct {
-	column int
-	is     tables.Takes
+	column  int
+	is      tables.Takes
+	literal bool
 }
 
 func (p plan) text() string {
 	words := []string{strconv.FormatUint(p.columns, 10), strconv.Itoa(int(p.order)), strconv.Itoa(p.by), strconv.FormatInt(p.most, 10)}
 	for _, c := range p.conditions {
-		words = append(words, strconv.Itoa(c.column), strconv.Itoa(int(c.is)))
+		literal := "0"
+		if c.literal {
+			literal = "1"
+		}
+		words = append(words, strconv.Itoa(c.column), strconv.Itoa(int(c.is)), literal)
 	}
 	return strings.Join(words, " ")
 }
@@ -146,8 +161,11 @@ func (t *table) query(text string, values []sqlite3.Value) *tables.Query {
 		}
 	}
 	for i, v := range values {
-		at := numbers[4+2*i:]
-		q.Conditions = append(q.Conditions, tables.Condition{Column: t.Columns[at[0]].Name, Is: tables.Takes(at[1]), Value: valueOf(v)})
+		if v.Type() != sqlite3.TEXT || !utf8.Valid(v.RawText()) {
+			continue // the engine compares it, by its rules of type affinity
+		}
+		at := numbers[4+3*i:]
+		q.Conditions = append(q.Conditions, tables.Condition{Column: t.Columns[at[0]].Name, Is: tables.Takes(at[1]), Value: v.Text(), Literal: at[2] == 1})
 	}
 	return q
 }
@@ -156,10 +174,9 @@ func (t *table) Open() (sqlite3.VTabCursor, error) { return &cursor{table: t}, n
 
 // cursor goes through the rows of a table.
 type cursor struct {
-	table  *table
-	rows   tables.Rows
-	row    any
-	number int64
+	table *table
+	rows  tables.Rows
+	row   any
 }
 
 func (c *cursor) Filter(_ int, plan string, values ...sqlite3.Value) (err error) {
@@ -176,14 +193,16 @@ func (c *cursor) Filter(_ int, plan string, values ...sqlite3.Value) (err error)
 }
 
 func (c *cursor) Next() (err error) {
-	c.number++
 	c.row, err = c.rows()
 	return c.fail(err)
 }
 
 func (c *cursor) EOF() bool { return c.row == nil }
 
-func (c *cursor) RowID() (int64, error) { return c.number, nil }
+func (c *cursor) RowID() (int64, error) {
+	id, err := c.table.RowID(c.row)
+	return id, c.fail(err)
+}
 
 func (c *cursor) Column(to sqlite3.Context, n int) error {
 	switch v := c.table.Columns[n].Of(c.row).(type) {
