@@ -103,17 +103,17 @@ func Positional(texts []string) ([][]byte, error) {
 }
 
 func list(text []byte) (*messages.Arguments, error) {
-	elements := members(text)
-	if len(elements) > MaxArguments {
-		return nil, tooMany(len(elements))
+	elements, err := members(text)
+	if err != nil {
+		return nil, err
 	}
 	return &messages.Arguments{Positional: elements}, nil
 }
 
 func object(text []byte) (*messages.Arguments, error) {
-	pairs := members(text)
-	if len(pairs) > MaxArguments {
-		return nil, tooMany(len(pairs))
+	pairs, err := members(text)
+	if err != nil {
+		return nil, err
 	}
 	named := make([]*messages.NamedValue, 0, len(pairs))
 	for _, pair := range pairs {
@@ -136,13 +136,14 @@ func object(text []byte) (*messages.Arguments, error) {
 }
 
 // members cuts a valid list or object at its own commas. Each piece is trimmed.
-func members(text []byte) [][]byte {
+// Members past MaxArguments are only counted: a piece takes twelve times the memory of "0,".
+func members(text []byte) ([][]byte, error) {
 	inside := trim(text[1 : len(text)-1])
 	if len(inside) == 0 {
-		return nil
+		return nil, nil
 	}
 	var pieces [][]byte
-	level, start := 0, 0
+	level, start, count := 0, 0, 1
 	for i := 0; i < len(inside); i++ {
 		switch inside[i] {
 		case '"':
@@ -152,13 +153,19 @@ func members(text []byte) [][]byte {
 		case ']', '}':
 			level--
 		case ',':
-			if level == 0 {
+			if level > 0 {
+				continue
+			}
+			if count++; count <= MaxArguments {
 				pieces = append(pieces, piece(inside[start:i]))
 				start = i + 1
 			}
 		}
 	}
-	return append(pieces, piece(inside[start:]))
+	if count > MaxArguments {
+		return nil, tooMany(count)
+	}
+	return append(pieces, piece(inside[start:])), nil
 }
 
 // piece trims, and sees to it that nobody who appends to one argument writes
