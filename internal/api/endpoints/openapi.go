@@ -24,7 +24,7 @@ func (e *endpoint) document() object {
 			},
 			"requestBody": object{"content": object{"application/json": object{"schema": f.schema()}, "application/x-www-form-urlencoded": object{"schema": f.schema()}}},
 			"responses": responses(object{
-				"202": object{"description": "accepted: the result will be at Location", "headers": object{"Location": object{"schema": text}}},
+				"202": object{"description": "accepted: the result will be at Location", "headers": object{"Location": object{"schema": text}}, "content": jsonContent("Pending")},
 				"400": problem("the arguments do not fit the function"),
 				"409": problem("the Idempotency-Key was used for another call"),
 				"413": problem("the body has more than 64 MiB"),
@@ -33,7 +33,7 @@ func (e *endpoint) document() object {
 		paths[e.path+"/"+f.name+"/{call}"] = object{"get": object{
 			"operationId": f.name + ".result", "description": "The result of a call that was sent with Prefer: respond-async.",
 			"parameters": []any{object{"name": "call", "in": "path", "required": true, "schema": text}},
-			"responses":  responses(object{"202": object{"description": "it has not ended yet"}, "404": problem("there is no such call")}),
+			"responses":  responses(object{"202": object{"description": "it has not ended yet", "content": jsonContent("Pending")}, "404": problem("there is no such call")}),
 		}}
 	}
 	return object{
@@ -42,7 +42,8 @@ func (e *endpoint) document() object {
 		"components": object{
 			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}},
 			"schemas": object{"Problem": object{"type": "object", "required": []string{"message"},
-				"properties": object{"message": text, "code": text, "argument": text, "call": text, "state": text, "error": text}}},
+				"properties": object{"message": text, "code": text, "argument": text, "call": text, "state": text, "error": text}},
+				"Pending": object{"type": "object", "required": []string{"call", "state"}, "properties": object{"call": text, "state": text}}},
 		},
 	}
 }
@@ -50,7 +51,7 @@ func (e *endpoint) document() object {
 // responses adds those that every operation has.
 func responses(own object) object {
 	maps.Copy(own, object{
-		"200": object{"description": "what the function returns", "content": object{"application/json": object{},
+		"200": object{"description": "what the function returns", "content": object{"application/json": object{"schema": object{}},
 			eventStream: object{"schema": object{"type": "string", "description": "what the function prints, in events named print, then result with what it returns, or failed"}}}},
 		"500":     problem("the function has failed"),
 		"default": problem("the request was refused"),
@@ -59,7 +60,12 @@ func responses(own object) object {
 }
 
 func problem(description string) object {
-	return object{"description": description, "content": object{"application/json": object{"schema": object{"$ref": "#/components/schemas/Problem"}}}}
+	return object{"description": description, "content": jsonContent("Problem")}
+}
+
+// jsonContent describes a JSON body that has one of the document's named schemas.
+func jsonContent(schema string) object {
+	return object{"application/json": object{"schema": object{"$ref": "#/components/schemas/" + schema}}}
 }
 
 // schema is that of a value of one of the types.

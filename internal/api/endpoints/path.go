@@ -3,6 +3,7 @@ package endpoints
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/elasticcode/flow/internal/kv"
@@ -38,6 +39,20 @@ func CheckPaths(view kv.View, changed map[string]*messages.Object) error {
 		taken[at] = o.Name
 	}
 	return nil
+}
+
+// assignment matches NAME=value, which is how Docker's -e sets a variable.
+var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=`)
+
+// CheckNotVariable rejects an endpoint that was meant as an environment variable. The error does not
+// repeat the value, which may be a secret.
+func CheckNotVariable(processor, endpoint string) error {
+	variable := assignment.FindStringSubmatch(endpoint)
+	if variable == nil {
+		return nil
+	}
+	return messages.Errorf(messages.Invalid, "serve processor", processor, "the endpoint (-e) is an HTTP path, and cannot set the variable %s", variable[1]).
+		WithHint("store the value with `flowcli add secret %s`, then pass --secret %[1]s", variable[1])
 }
 
 func nodesOwn(at string) bool {

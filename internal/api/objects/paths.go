@@ -13,7 +13,7 @@ import (
 )
 
 // refusePaths refuses a command that gives a processor a path over HTTP at which it would not be served.
-// Those who may do everything are not refused: their scripts may set any text there.
+// Those who may do everything may set any text there except NAME=value, since their scripts do.
 func (o *Service) refusePaths(ctx context.Context, command proto.Message) error {
 	var changes []*messages.ModelChange
 	switch m := command.(type) {
@@ -23,6 +23,15 @@ func (o *Service) refusePaths(ctx context.Context, command proto.Message) error 
 		changes = append(changes, &messages.ModelChange{Change: &messages.ModelChange_Update{Update: m}})
 	case *messages.ApplyChanges:
 		changes = m.Changes
+	}
+	for _, c := range changes {
+		name, set := c.GetCreate().GetObject().GetName(), c.GetCreate().GetObject()
+		if update := c.GetUpdate(); slices.Contains(update.GetFields(), "processor.endpoint") {
+			name, set = update.Name, update.Object
+		}
+		if err := endpoints.CheckNotVariable(name, set.GetProcessor().GetEndpoint()); err != nil {
+			return err
+		}
 	}
 	if !slices.ContainsFunc(changes, func(c *messages.ModelChange) bool {
 		return model.EndpointPath(c.GetCreate().GetObject()) != "" || len(pathFields(c.GetUpdate())) > 0
