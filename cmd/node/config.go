@@ -27,6 +27,7 @@ var own = map[string]bool{"config": true, "print-config": true, "version": true}
 
 // parse reads the command line over what the environment says, and a file below both.
 func (s settings) parse(args []string, env func(string) (string, bool)) error {
+	wrapValues(s.FlagSet)
 	if err := fromEnvironment(s.FlagSet, env); err != nil {
 		return err
 	}
@@ -60,9 +61,16 @@ func (s settings) read(file string) error {
 	if all.Kind != yaml.MappingNode {
 		return fmt.Errorf("--config %s: it must have lines like port: 7460", file)
 	}
+	lines := map[string]int{} // stop_grace and stop-grace are one setting
 	for i := 0; i < len(all.Content); i += 2 {
-		if err := s.take(file, all.Content[i], all.Content[i+1]); err != nil {
-			return fmt.Errorf("--config %s, line %d: %w", file, all.Content[i].Line, err)
+		name := all.Content[i]
+		flag := strings.ReplaceAll(name.Value, "_", "-")
+		if first := lines[flag]; first != 0 {
+			return fmt.Errorf("--config %s: line %d: %s is there twice (first on line %d)", file, name.Line, flag, first)
+		}
+		lines[flag] = name.Line
+		if err := s.take(file, name, all.Content[i+1]); err != nil {
+			return fmt.Errorf("--config %s, line %d: %w", file, name.Line, err)
 		}
 	}
 	return nil
@@ -90,7 +98,11 @@ func (s settings) take(file string, name, value *yaml.Node) error {
 			texts = strings.Split(value.Value, ",")
 		}
 	case yaml.SequenceNode:
+		texts = []string{}
 		for _, item := range value.Content {
+			if item.Kind != yaml.ScalarNode {
+				return fmt.Errorf("%s: each item must be a plain value", name.Value)
+			}
 			texts = append(texts, item.Value)
 		}
 	}
@@ -105,7 +117,7 @@ func (s settings) take(file string, name, value *yaml.Node) error {
 		return list.Replace(texts)
 	}
 	if err := s.Set(flag.Name, texts[0]); err != nil {
-		return fmt.Errorf("%s %s: %s", name.Value, texts[0], kindOf(flag))
+		return fmt.Errorf("%s %s: %s", name.Value, texts[0], whyInvalid(flag, err))
 	}
 	return nil
 }

@@ -43,13 +43,19 @@ func TestFileStandsBehindFlagsAndEnvironment(t *testing.T) {
 
 func TestFileThatIsWrongIsTold(t *testing.T) {
 	for text, want := range map[string]string{
-		"port: 7460\nprot: 1\n": `line 2: there is no setting "prot"; did you mean port?`,
-		"cpu_s: 1":              "did you mean cpus?",
-		"port: many":            "line 1: port many: must be a whole number",
-		"port: [1, 2]":          "port: it must be one value",
-		"just text":             "it must have lines like port: 7460",
-		"version: true":         `there is no setting "version"`,
-		"a: b: c":               "mapping values are not allowed",
+		"port: 7460\nprot: 1\n":           `line 2: there is no setting "prot"; did you mean port?`,
+		"cpu_s: 1":                        "did you mean cpus?",
+		"port: many":                      "line 1: port many: must be a whole number",
+		"port: [1, 2]":                    "port: it must be one value",
+		"just text":                       "it must have lines like port: 7460",
+		"version: true":                   `there is no setting "version"`,
+		"name: a\nport: 022100":           "line 2: port 022100: a leading zero",
+		"port: 1\n---\ncpus: 2":           "line 2: the file has more than one document",
+		"port: 1\nport: 2":                "line 2: port is there twice",
+		"log_store: wal\nlog-store: bolt": "line 2: log-store is there twice",
+		"name: &a x\nhost: [*a]":          "line 2: host: each item must be a plain value",
+		"data: ~joe/flow":                 "line 1: data ~joe/flow: cannot expand ~joe",
+		"a: b: c":                         "mapping values are not allowed",
 	} {
 		if _, err := configured(t, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q gives %v, want %s", text, err, want)
@@ -57,5 +63,35 @@ func TestFileThatIsWrongIsTold(t *testing.T) {
 	}
 	if _, err := parse([]string{"--config", "/not/there"}, noEnvironment); err == nil || !strings.Contains(err.Error(), "--config") {
 		t.Errorf("without the file: %v", err)
+	}
+}
+
+func TestPathsStartAtTheHomeDirectory(t *testing.T) {
+	home := t.TempDir()
+	t.Setenv("HOME", home)
+	t.Chdir(t.TempDir())
+	o, err := configured(t, "data: ~/flow\ntls-cert: ~/cert.pem\nname: ~x\njoin: []", "--network-secret=~/secret")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := o.config; c.Data != filepath.Join(home, "flow") || c.TLSCert != filepath.Join(home, "cert.pem") || c.Secret != filepath.Join(home, "secret") || c.Name != "~x" {
+		t.Errorf("got %+v", c)
+	}
+
+	if err := os.MkdirAll("~/flow", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if o, err := configured(t, "data: ~/flow"); err != nil || o.config.Data != "~/flow" {
+		t.Errorf("the data of an earlier release is not found: %q, %v", o.config.Data, err)
+	}
+}
+
+func TestNumbersAreNeverOctal(t *testing.T) {
+	_, fromFlag := parse([]string{"--port", "07460"}, noEnvironment)
+	_, fromVariable := parse(nil, environment(map[string]string{"FLOW_CPUS": "010"}))
+	for _, err := range []error{fromFlag, fromVariable} {
+		if err == nil || !strings.Contains(err.Error(), "leading zero") {
+			t.Errorf("got %v", err)
+		}
 	}
 }

@@ -141,7 +141,7 @@ func fromEnvironment(f *pflag.FlagSet, env func(string) (string, bool)) (err err
 		name := variable(flag.Name)
 		if value, ok := env(name); ok && value != "" && err == nil {
 			if e := f.Set(flag.Name, value); e != nil {
-				err = fmt.Errorf("%s=%s: %s", name, value, kindOf(flag))
+				err = fmt.Errorf("%s=%s: %s", name, value, whyInvalid(flag, e))
 			}
 		}
 	})
@@ -154,7 +154,7 @@ func plain(f *pflag.FlagSet, err error) error {
 	var invalid *pflag.InvalidValueError
 	switch {
 	case errors.As(err, &invalid):
-		return fmt.Errorf("--%s %s: %s", invalid.GetFlag().Name, invalid.GetValue(), kindOf(invalid.GetFlag()))
+		return fmt.Errorf("--%s %s: %s", invalid.GetFlag().Name, invalid.GetValue(), whyInvalid(invalid.GetFlag(), err))
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "":
 		var names []string
 		f.VisitAll(func(flag *pflag.Flag) { names = append(names, "--"+flag.Name) })

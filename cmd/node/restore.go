@@ -64,6 +64,7 @@ func restoreData(args []string, env func(string) (string, bool)) int {
 func parseCommand(name, help string, f *pflag.FlagSet, args []string, env func(string) (string, bool), words int) (code int, done bool) {
 	f.Usage = func() { fmt.Fprint(os.Stdout, help+f.FlagUsages()) }
 	f.SetOutput(io.Discard)
+	wrapValues(f)
 	err := fromEnvironment(f, env)
 	if err == nil {
 		if err = f.Parse(args); errors.Is(err, pflag.ErrHelp) {
