@@ -80,6 +80,7 @@ const maxCPUs = 4096
 
 // defaults fills in what was left out, and checks the rest.
 func (c Config) defaults() (Config, error) {
+	c.Bind, c.Advertise = strings.Trim(c.Bind, "[]"), strings.Trim(c.Advertise, "[]") // [::1], as in a URL
 	if c.Bind == "" {
 		c.Bind = c.usualBind(routedFrom)
 	}

@@ -74,3 +74,12 @@ func TestDataHome(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestIPv6AddressesGetBrackets(t *testing.T) {
+	for _, bind := range []string{"::1", "[::1]"} {
+		c, err := Config{Bind: bind}.defaults()
+		if err != nil || join(c.Bind, 7460) != "[::1]:7460" || join(c.Advertise, 7461) != "[::1]:7461" {
+			t.Errorf("--bind %s: listens at %s, advertises %s, %v", bind, join(c.Bind, 7460), join(c.Advertise, 7461), err)
+		}
+	}
+}
