@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -22,11 +23,11 @@ func newDoctor(c *cli) *cobra.Command {
 		Short: "Look for what is wrong with the network, and say what to do",
 		Long: `Look for what is wrong with the network and this machine, and say what to do about it:
 nodes, majorities, versions, clocks, disks, memory, backups, processors, failed calls,
-and the programs that workers need. The exit code is 11 if something is wrong.
+isolation, and the programs that workers need. The exit code is 11 if something is wrong.
 
 With --bundle, what the network says of itself goes into a file, for whoever is to help:
-nodes, groups, slots, objects, dead letters and changes, but no arguments of calls and no
-secrets.`,
+nodes, groups, slots, objects, dead letters and changes, but no arguments of calls, schedule
+data, code, error messages of calls or secrets.`,
 		Example: "flowcli doctor\nflowcli doctor || mail -s 'flow is ill' ops@example.org\nflowcli doctor --bundle ill.tar.gz",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -91,6 +92,15 @@ func (c *cli) writeFindings(findings []finding) error {
 	return c.table([]string{"Check", "Status", "Is", "To do"}, rows)
 }
 
+// isClosed reports whether the network has authentication.
+func isClosed(ctx context.Context, network *client.Client) bool {
+	found, err := network.List(ctx, &messages.ListRequest{Kind: messages.Kind_KIND_NETWORK})
+	if err != nil || len(found.Objects) == 0 { // only a closed network hides itself
+		return err == nil || errors.Is(err, messages.Denied)
+	}
+	return found.Objects[0].GetNetwork().GetAccess() == "closed"
+}
+
 // examine asks the network. What it cannot tell is a finding, too.
 func examine(ctx context.Context, network *client.Client) ([]finding, error) {
 	began := time.Now()
@@ -108,6 +118,7 @@ func examine(ctx context.Context, network *client.Client) ([]finding, error) {
 	}
 	slots, _ := network.Slots(ctx, &messages.ListSlotsRequest{}) // not everybody has the right to ask
 	findings = append(findings, examineFsync(slots.GetNodes())...)
+	findings = append(findings, examineIsolation(info.Nodes, isClosed(ctx, network))...)
 	var processors []*messages.Object
 	for o, err := range network.All(ctx, messages.Kind_KIND_PROCESSOR, "") {
 		if err != nil {

@@ -5,9 +5,11 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,7 +18,7 @@ import (
 // calls were given, or a secret.
 var bundled = []string{
 	"doctor", "network", "network -o json", "ls nodes -o json", "ls slots", "ls processors -o json", "ls sockets -o json", "ls queues", "ls gates",
-	"ls schedules", "ls sinks", "ls dead", "ls audit",
+	"ls schedules", "ls sinks", "ls dead --summary -o json", "ls audit",
 }
 
 // bundle writes what the network says of itself into a new file, a part for each command.
@@ -37,7 +39,7 @@ func (c *cli) bundle(ctx context.Context, path string) (err error) {
 			return err
 		}
 		text := c.answer(ctx, strings.Fields(command))
-		name := "flow-" + now.UTC().Format("20060102-150405") + "/" + strings.NewReplacer(" -o json", ".json", " ", "-").Replace(command)
+		name := "flow-" + now.UTC().Format("20060102-150405") + "/" + strings.NewReplacer(" -o json", ".json", " --", "-", " ", "-").Replace(command)
 		if !strings.HasSuffix(name, ".json") {
 			name += ".txt"
 		}
@@ -57,14 +59,57 @@ func (c *cli) bundle(ctx context.Context, path string) (err error) {
 
 // answer is what a command says, errors included, in the same network.
 func (c *cli) answer(ctx context.Context, command []string) []byte {
-	var said bytes.Buffer
+	var out, notes bytes.Buffer
 	w := c.world
-	w.in, w.out, w.err, w.columns = strings.NewReader(""), &said, &said, func() int { return 0 }
+	w.in, w.out, w.err, w.columns = strings.NewReader(""), &out, &notes, func() int { return 0 }
+	isJSON := slices.Contains(command, asJSON)
 	for name, value := range map[string]string{"--api": c.api, "--user": c.asUser} {
 		if value != "" {
 			command = append([]string{name, value}, command...)
 		}
 	}
 	run(ctx, command, w)
-	return said.Bytes()
+	if isJSON && out.Len() > 0 {
+		return redactJSON(out.Bytes())
+	}
+	return append(out.Bytes(), notes.Bytes()...)
+}
+
+// bundledSettings are the text settings of processors and sockets that a bundle includes. The others can
+// contain data or credentials: schedule data, code, saved workflows, requirements and commands.
+var bundledSettings = strings.Fields(`
+	gitrepo branch commit gittag resolved_commit module modulepath python container_image container_version
+	hostname needs scheduler strategy prefer endpoint privileges secrets secret_files no_retry ratelimit
+	processor queue task function binding correlate overflow schedule_type cron timezone missed overlap`)
+
+// redactJSON returns a command's JSON output without the texts that come from users' data.
+func redactJSON(text []byte) []byte {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var v any
+	if err := d.Decode(&v); err != nil {
+		return []byte(err.Error())
+	}
+	text, _ = json.MarshalIndent(redact(v, "", false), "", "  ") // it was JSON
+	return append(text, '\n')
+}
+
+// redact replaces texts in v, the value of key. inSettings is true within a processor or a socket.
+func redact(v any, key string, inSettings bool) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, member := range v {
+			v[name] = redact(member, name, inSettings || key == "processor" || key == "socket")
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = redact(element, key, inSettings)
+		}
+	case string:
+		// The reason of a dead letter is an exception's message, which often quotes arguments.
+		if v != "" && (key == "reason" || inSettings && !slices.Contains(bundledSettings, key)) {
+			return "(removed)"
+		}
+	}
+	return v
 }

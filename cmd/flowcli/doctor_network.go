@@ -94,6 +94,19 @@ func examineNode(o *messages.Object) (findings []finding) {
 	return findings
 }
 
+// examineIsolation names the nodes of a closed network that cannot hide their files from functions.
+// On an open network, anybody may read and change everything anyway.
+func examineIsolation(nodes []*messages.Object, closed bool) (findings []finding) {
+	for _, o := range nodes {
+		if closed && o.GetNode().GetIsolation() == "admins" {
+			findings = append(findings, finding{"isolation", soonWrong,
+				"functions on " + o.Name + " can read the node's files, including the network secret",
+				"allow user namespaces there and restart the node; if you trust all code, start it with --isolation none"})
+		}
+	}
+	return findings
+}
+
 // examineFsync names the nodes whose disks are slow, or else the slowest.
 func examineFsync(nodes []*messages.NodeSlots) (findings []finding) {
 	var slowest time.Duration

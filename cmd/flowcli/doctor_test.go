@@ -92,3 +92,16 @@ func TestDoctorTellsByItsExitCode(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestDoctorWarnsWhenFunctionsCanReadTheNetworkSecret(t *testing.T) {
+	var nodes []*messages.Object
+	for _, isolation := range []string{"admins", "space", "others", "user", "none"} {
+		nodes = append(nodes, &messages.Object{Name: "n-" + isolation, Spec: &messages.Object_Node{Node: &messages.Node{Isolation: isolation}}})
+	}
+	if got := said(examineIsolation(nodes, true)); got != "isolation look: functions on n-admins can read the node's files, including the network secret" {
+		t.Errorf("closed network: %q", got)
+	}
+	if got := said(examineIsolation(nodes, false)); got != "" {
+		t.Errorf("open network: %q", got)
+	}
+}

@@ -40,7 +40,7 @@ func openWorld(_ Config, p *place, _ *slog.Logger) (boundary, error) {
 }
 
 // isolates: what runs here could not be kept apart.
-func (Config) isolates(*place) (string, error) { return model.IsolationNone, nil }
+func (Config) isolates(*place, *slog.Logger) (string, error) { return model.IsolationNone, nil }
 
 // openCode gives code that needs no repository, and workers that need no process.
 func openCode(Config, *place, string, func() bool, *Node, *slog.Logger) (code, error) {

@@ -4,6 +4,7 @@ package node
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +18,7 @@ import (
 )
 
 // isolates says what the node does about functions that are to be kept from its files and keys, as the model has it.
-func (c Config) isolates(p *place) (string, error) {
+func (c Config) isolates(p *place, log *slog.Logger) (string, error) {
 	switch c.Isolation {
 	case model.IsolationNone:
 		return model.IsolationNone, nil
@@ -31,10 +32,7 @@ func (c Config) isolates(p *place) (string, error) {
 		if worker.CanBeApart() == nil {
 			return model.IsolationOthers, nil
 		}
-		if c.hasSecret(p) && c.newSpace(p).CanHide(p.path) == nil {
-			return model.IsolationSpace, nil
-		}
-		return model.IsolationUnable, nil
+		return c.isolatesWithoutRoot(p, log), nil
 	case model.IsolationAll:
 	default:
 		return "", messages.Errorf(messages.Invalid, "start node", "--isolation "+c.Isolation, "it is %s, %s or %s", model.IsolationAll, model.IsolationSpace, model.IsolationNone)
@@ -44,6 +42,19 @@ func (c Config) isolates(p *place) (string, error) {
 			WithHint("start it as root; or with --isolation space, which hides the node's files from functions of admins, and runs no others; or with --isolation none, if you trust whoever adds code with the node's files")
 	}
 	return model.IsolationAll, nil
+}
+
+// isolatesWithoutRoot returns the default isolation of a node that cannot give functions their own users.
+func (c Config) isolatesWithoutRoot(p *place, log *slog.Logger) string {
+	if !c.hasSecret(p) {
+		return model.IsolationUnable
+	}
+	if err := c.newSpace(p).CanHide(p.path); err != nil {
+		log.Warn("no isolation: functions can read the node's files, including the network secret", "error", err,
+			"fix", "allow user namespaces and restart the node; if you trust all code, start it with --isolation none")
+		return model.IsolationUnable
+	}
+	return model.IsolationSpace
 }
 
 // users are what keeps functions and builds apart from the node; nil: it keeps none.

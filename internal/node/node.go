@@ -161,7 +161,7 @@ func (n *Node) open(c *closers) (err error) {
 	if err := n.openTrust(); err != nil {
 		return errors.Join(err, n.boundary.kv.Close())
 	}
-	if n.isolation, err = n.config.isolates(n.place); err != nil {
+	if n.isolation, err = n.config.isolates(n.place, n.log); err != nil {
 		return errors.Join(err, n.boundary.kv.Close())
 	}
 	n.info = describe(n)
