@@ -3,7 +3,10 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -15,6 +18,7 @@ import (
 type function struct {
 	c          *cli
 	parameters []literal.Parameter
+	program    bool // a shell function or a program, which receives words
 }
 
 // functionOf reads the text of a socket's function, with the patience of the call itself, and fails without it: a word must
@@ -33,14 +37,10 @@ func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration
 		ctx, cancel = context.WithTimeout(ctx, limit+client.DefaultPatience) // patience ends first, and its error names the cause
 		defer cancel()
 	}
-	get := func(kind messages.Kind, name string) (*messages.Object, error) {
-		found, err := net.Get(ctx, kind, name)
-		return found.GetObject(), err
-	}
-	o, err := get(messages.Kind_KIND_SOCKET, socket)
-	if err == nil && o.GetSocket().GetTask() != "" {
-		o, err = get(messages.Kind_KIND_TASK, o.GetSocket().GetTask())
-		f.parameters = literal.Parameters(cmp.Or(o.GetTask().GetCode(), o.GetTask().GetSource()))
+	found, err := net.Get(ctx, messages.Kind_KIND_SOCKET, socket)
+	if task := found.GetObject().GetSocket().GetTask(); err == nil && task != "" {
+		found, err = net.Get(ctx, messages.Kind_KIND_TASK, task)
+		f.describe(found.GetObject().GetTask(), found.GetRelated())
 	}
 	if errors.Is(err, messages.Unavailable) || ctx.Err() != nil {
 		return f, err
@@ -48,17 +48,65 @@ func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration
 	return f, nil
 }
 
+// describe reads the parameters from Python source code, or else from the task's arguments.
+func (f *function) describe(task *messages.Task, arguments []*messages.Object) {
+	f.parameters = literal.Parameters(cmp.Or(task.GetCode(), task.GetSource()))
+	if len(f.parameters) > 0 {
+		return
+	}
+	for _, o := range arguments {
+		p := literal.Parameter{Name: o.Name, Annotation: stringAnnotations[o.GetArgument().GetType()]}
+		switch o.GetArgument().GetKind() {
+		case messages.ArgumentKind_VAR_POSITIONAL:
+			p.Stars = 1
+		case messages.ArgumentKind_VAR_KEYWORD:
+			p.Stars = 2
+		case messages.ArgumentKind_KEYWORD_ONLY:
+			p.Named = true
+		}
+		f.parameters = append(f.parameters, p)
+	}
+	f.program = slices.Equal(f.parameters, []literal.Parameter{{Name: "words", Stars: 1}, {Name: "variables", Stars: 2}})
+}
+
+// stringAnnotations has the Python annotation for each declared type that is a string.
+var stringAnnotations = map[string]string{"string": "str", "string null": "str | None", "null string": "str | None"}
+
 // value gives the JSON text of a word for the argument of a name, or else in a place.
 func (f function) value(name string, place int, word string) (string, error) {
 	for _, p := range f.parameters {
 		switch {
 		case name != "" && (p.Name == name && p.Stars == 0 || p.Stars == 2), name == "" && !p.Named && (place == 0 && p.Stars == 0 || p.Stars == 1):
 			if p.Annotation == "" {
-				return f.c.value(word)
+				return f.undeclared(word)
 			}
 			return literal.Annotated(p.Annotation, word)
 		}
 		place--
+	}
+	return f.undeclared(word)
+}
+
+var (
+	// identifier matches what reads as a number but is a commit hash, or has a leading zero.
+	identifier = regexp.MustCompile(`^[0-9]+e[0-9]+$|^-?0[0-9][0-9.eE]*$`)
+	// trailingZero matches decimals such as 3.10, which may be versions.
+	trailingZero = regexp.MustCompile(`^[0-9]+\.[0-9]+0$`)
+	numberLike   = regexp.MustCompile(`^-?\.?[0-9]`)
+)
+
+// shortestHash is the length of git's abbreviated commit hashes. Shorter words such as 1e6 are numbers.
+const shortestHash = 7
+
+// undeclared returns the JSON text of a word for a parameter without a declared type.
+func (f function) undeclared(word string) (string, error) {
+	switch {
+	case identifier.MatchString(word) && (len(word) >= shortestHash || !json.Valid([]byte(word))):
+		return literal.Quote(word), nil
+	case f.program && numberLike.MatchString(word) && !json.Valid([]byte(word)): // 0xff or .5 would be respelled
+		return literal.Quote(word), nil
+	case !f.program && trailingZero.MatchString(word):
+		f.c.notef("%s is sent as a number; to keep its last zero, declare the parameter as a string or write '%q'", word, word)
 	}
 	return f.c.value(word)
 }

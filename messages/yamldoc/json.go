@@ -12,10 +12,14 @@ import (
 // maxNesting limits the depth of lists and objects.
 const maxNesting = 500
 
+// shortestHash is the length of git's abbreviated commit hashes. Shorter words such as 1e6 are numbers.
+const shortestHash = 7
+
 var (
+	commitHash = regexp.MustCompile(`^[0-9]+e[0-9]+$`)
 	jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
-	// identifier matches numbers that are usually text: postcodes and commit hashes with a leading
-	// zero, and phone numbers. YAML 1.1 and 1.2 also disagree on whether a leading zero means octal.
+	// identifier matches numbers that are usually text: postcodes with a leading zero, and phone
+	// numbers. YAML 1.1 and 1.2 also disagree on whether a leading zero means octal.
 	identifier = regexp.MustCompile(`^[-+]?0[0-9_]|^\+[0-9]{7,}$`)
 	thousands  = regexp.MustCompile(`^[-+]?[0-9]{1,3}(_[0-9]{3})+(\.[0-9_]*)?$|^[-+]?0[box]`)
 )
@@ -35,7 +39,8 @@ func checkNumber(n *yaml.Node) error {
 }
 
 // JSON converts a YAML value to JSON. A number that is valid JSON keeps its characters, so 3.10
-// stays 3.10. It returns an *Error for an alias, an ambiguous number or a value that JSON lacks.
+// stays 3.10. A commit hash such as 1234e56 becomes a string. JSON returns an *Error for an alias, an
+// ambiguous number or a value that JSON lacks.
 func JSON(n *yaml.Node) ([]byte, error) {
 	var w writer
 	err := w.node(n, 1)
@@ -100,6 +105,9 @@ func (w *writer) scalar(n *yaml.Node) error {
 	case "!!str", "!!timestamp":
 		return w.value(n, n.Value)
 	case "!!int", "!!float", "!!bool":
+		if len(n.Value) >= shortestHash && commitHash.MatchString(n.Value) && n.Style&yaml.TaggedStyle == 0 {
+			return w.value(n, n.Value)
+		}
 		if tag != "!!bool" && jsonNumber.MatchString(n.Value) {
 			w.WriteString(n.Value)
 			return nil

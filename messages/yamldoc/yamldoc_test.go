@@ -25,7 +25,8 @@ func TestValuesKeepTheirCharacters(t *testing.T) {
 		"":                                  "empty",
 		"# a comment\n---\n":                "empty",
 		"---\na: 1\n---\n# the end\n":       `{"a":1}`,
-		"[3.10, 1234e56, 1234e5678, -0.50]": `[3.10,1234e56,"1234e5678",-0.50]`,
+		"[3.10, 1234e56, 1234e5678, -0.50]": `[3.10,"1234e56","1234e5678",-0.50]`,
+		"[0123e45, 1e6, !!float 1234e56]":   `["0123e45",1e6,1234e56]`,
 		"[1_000, 0x10, +1, .5, '007', no]":  `[1000,16,1,0.5,"007","no"]`,
 		"{a: {}, b: [~, 2026-01-02, <c>]}":  `{"a":{},"b":[null,"2026-01-02","<c>"]}`,
 	} {
@@ -40,7 +41,6 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		"a: 1\n---\nb: 2":           "line 2: the file has more than one document",
 		"a:\n  b: 1\n  b: 2":        "line 3: b is there twice (first on line 2)",
 		"a: 1\nb: 022100":           "line 2: 022100 can be read in several ways",
-		"- 0123e45":                 "line 1: 0123e45 can be read",
 		"- 01.10":                   "line 1: 01.10 can be read",
 		"- +4930123456":             "line 1: +4930123456 can be read",
 		"- 2026_11":                 "line 1: 2026_11 can be read",
