@@ -70,7 +70,7 @@ type fake struct {
 	gate      *messages.Gate                                         // of each socket
 	conflicts int                                                    // updates that are refused since the version moved on
 	compose   *fakeCompose                                           // nil: it has none
-	tables    *fakeTables                                            // nil: it has none
+	tables    messagesconnect.TablesHandler                          // nil: it has none
 	pages     bool                                                   // it serves some
 	authority string                                                 // a file for the certificate: it serves HTTPS
 	stop      func()                                                 // nobody answers there any more

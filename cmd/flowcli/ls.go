@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -91,8 +92,8 @@ func filterOf(cmd *cobra.Command, typed string) (string, error) {
 	return strings.Join(parts, ","), nil
 }
 
-// maxListed bounds the objects of one list without --rows.
-const maxListed = 100_000
+// maxListed makes everyObject read a list to its end.
+const maxListed = math.MaxInt
 
 func (c *cli) listObjects(ctx context.Context, t thing, filter string, page, rows int) error {
 	net, err := c.connectToLook()
@@ -116,6 +117,9 @@ func (c *cli) listObjects(ctx context.Context, t thing, filter string, page, row
 	if rows > 0 {
 		objects = objects[min(len(objects), (page-1)*rows):]
 		objects = objects[:min(len(objects), rows)]
+	}
+	if c.wantsAllRows() && rows > 0 && total > int64(page)*int64(rows) {
+		c.notef("%s", pageLine(page, rows, total))
 	}
 	var now *processorsNow
 	if t.kind == messages.Kind_KIND_PROCESSOR && len(objects) > 0 {

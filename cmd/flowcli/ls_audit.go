@@ -30,7 +30,7 @@ say to be.`,
 	flags.Var(since, "since", "only what was changed since then, e.g. 90min, 7d or 2026-01-31")
 	who := flags.String("who", "", "only what this user changed")
 	object := flags.String("object", "", "only changes of what has this name or id")
-	rows := flags.Int("rows", defaultRows, "rows to show, at most 1000")
+	rows := flags.Int("rows", defaultRows, "rows to show, at most 1000; without it, jsonl and csv return every row")
 	argv.Short(flags, "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *rows < 1 || *rows > messages.MaxPageRows {
@@ -43,11 +43,25 @@ say to be.`,
 		if err != nil {
 			return err
 		}
-		found, err := net.Audit(cmd.Context(), &messages.ListAuditRequest{Since: since.micros(), User: *who, Name: objectName(cmp.Or(*object, strings.Join(args, ""))), Rows: int32(*rows)})
-		if err != nil {
-			return err
+		request := &messages.ListAuditRequest{Since: since.micros(), User: *who, Name: objectName(cmp.Or(*object, strings.Join(args, ""))), Rows: int32(*rows)}
+		all := c.wantsAllRows() && !cmd.Flag("rows").Changed
+		if all {
+			request.Rows = messages.MaxPageRows
 		}
-		return c.showAudit(found)
+		for {
+			found, err := net.Audit(cmd.Context(), request)
+			if err != nil {
+				return err
+			}
+			if err := c.showAudit(found); err != nil || found.NextPageToken == "" {
+				return err
+			}
+			if !all {
+				c.notef("there are more: --rows up to %d, or -o jsonl for all", messages.MaxPageRows)
+				return nil
+			}
+			request.PageToken = found.NextPageToken
+		}
 	}
 	return cmd
 }
@@ -68,13 +82,7 @@ func (c *cli) showAudit(found *messages.ListAuditResponse) error {
 		}
 		rows = append(rows, []string{clock(r.Time), cmp.Or(r.User, "(the network)"), r.Verb + " " + r.Kind.Word(), r.Name, fieldsAndCommit(r), from, r.Node})
 	}
-	if err := c.table([]string{"Time", "Who", "What", "Name", "Fields", "From", "Node"}, rows); err != nil {
-		return err
-	}
-	if found.NextPageToken != "" {
-		c.notef("there are more: --rows up to %d, or --since", messages.MaxPageRows)
-	}
-	return nil
+	return c.table([]string{"Time", "Who", "What", "Name", "Fields", "From", "Node"}, rows)
 }
 
 // fieldsAndCommit says what was changed, and which commit a processor was told to run.

@@ -99,7 +99,7 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 	if f.tracking, err = c.runMeant(ctx, net, f.tracking); err != nil {
 		return err
 	}
-	if f.whole && (c.output == asRows || c.csv) && (f.id == "" || f.id == show) {
+	if f.whole && c.wantsAllRows() && (f.id == "" || f.id == show) {
 		return c.allCalls(ctx, net, f)
 	}
 	found, err := c.findCalls(ctx, net, f)
@@ -111,12 +111,14 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 		if err := withArguments(ctx, net, found.Calls); err != nil {
 			return err
 		}
-		if f.workflows && found.Total > int64(f.page)*int64(f.rows) {
+		if (f.workflows || c.wantsAllRows()) && found.Total > int64(f.page)*int64(f.rows) {
 			defer c.more(f.page, maxResultRows)
 		}
 		return c.writeList(callDocuments(found.Calls), callsDocument(found, f))
 	case f.id == show:
 		return c.printIDs(found, f)
+	case c.csv && found.Total > int64(f.page)*int64(f.rows):
+		defer c.more(f.page, messages.MaxPageRows)
 	}
 	if err := c.callsTable(ctx, found, f); err != nil || f.name == "" || found.Total > 0 {
 		return err
@@ -154,7 +156,9 @@ func (c *cli) findCalls(ctx context.Context, net *client.Client, f *callsFlags) 
 		if f.ascend {
 			return nil, messages.Errorf(messages.Invalid, "list calls", "--ascend", "a search goes from the newest to the oldest")
 		}
-		return c.found(ctx, net, request, f.rows, f.page)
+		found, err := c.found(ctx, net, request, f.rows, f.page)
+		f.atLeast = found.GetTotal() > int64(f.page)*int64(f.rows) // the search stopped there
+		return found, err
 	}
 	if f.workflows {
 		found, all, err := c.someWorkflows(ctx, net, request.ListCallsRequest, f)

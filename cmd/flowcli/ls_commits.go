@@ -12,6 +12,9 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
+// listedCommits is how many commits of a branch a node returns.
+const listedCommits = 30
+
 func newLsCommits(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "commits [PROCESSOR]",
@@ -45,6 +48,9 @@ func (c *cli) listCommits(ctx context.Context, processor string) error {
 	branch, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListCommits, &messages.ListCommitsRequest{Processor: processor})
 	if err != nil {
 		return err
+	}
+	if len(branch.Commits) >= listedCommits {
+		c.notef("these are the latest %d commits: git log shows older ones", len(branch.Commits))
 	}
 	var rows [][]string
 	list := []document.Object{}

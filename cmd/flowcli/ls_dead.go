@@ -23,7 +23,7 @@ func newLsDead(c *cli) *cobra.Command {
 		Args:    noArguments,
 	}
 	f.define(c, cmd)
-	rows := cmd.Flags().Int("rows", defaultRows, "rows of a page, at most 256")
+	rows := cmd.Flags().Int("rows", defaultRows, "rows of a page, at most 256; without --rows and --page, jsonl and csv return every row")
 	page := cmd.Flags().Int("page", 1, "page to show")
 	argv.Short(cmd.Flags(), "rows", "r")
 	argv.Short(cmd.Flags(), "page", "p")
@@ -36,6 +36,9 @@ func newLsDead(c *cli) *cobra.Command {
 		}
 		if *page < 1 || *rows < 1 || *rows > messages.MaxDead {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "pages count from 1, and a page has 1 to %d rows", messages.MaxDead)
+		}
+		if c.wantsAllRows() && !cmd.Flag("rows").Changed && !cmd.Flag("page").Changed {
+			return c.listAllDead(cmd.Context(), f, *ids)
 		}
 		return c.listDead(cmd.Context(), f, *rows, *page, *ids)
 	}
@@ -51,16 +54,28 @@ func (c *cli) listDead(ctx context.Context, f *deadFilter, rows, page int, onlyI
 	if err != nil {
 		return err
 	}
-	if !onlyIDs || c.structured() {
-		return c.showLetters(found, page)
-	}
-	for _, l := range found.Letters {
-		fmt.Fprintln(c.out, l.Call.Id)
+	if err := c.showLetters(found, page, onlyIDs); err != nil {
+		return err
 	}
 	if found.NextPageToken != "" {
 		c.more(page, messages.MaxDead)
 	}
 	return nil
+}
+
+// listAllDead writes every letter that a filter chooses, a page at a time.
+func (c *cli) listAllDead(ctx context.Context, f *deadFilter, onlyIDs bool) error {
+	net, err := c.connectToLook()
+	if err != nil {
+		return err
+	}
+	err = f.pieces(ctx, net, "list", func(letters []*messages.DeadInfo) error {
+		return c.showLetters(&messages.ListDeadResponse{Letters: letters}, 1, onlyIDs)
+	})
+	if err != nil {
+		return err
+	}
+	return c.showLetters(&messages.ListDeadResponse{}, 1, onlyIDs) // the header of an empty CSV file
 }
 
 // page gives one page of the letters that are chosen.
@@ -108,7 +123,7 @@ func (f *deadFilter) sifted(ctx context.Context, net *client.Client, rows, page 
 	}
 }
 
-func (c *cli) showLetters(found *messages.ListDeadResponse, page int) error {
+func (c *cli) showLetters(found *messages.ListDeadResponse, page int, onlyIDs bool) error {
 	if c.structured() {
 		list := []document.Object{}
 		for _, l := range found.Letters {
@@ -116,17 +131,17 @@ func (c *cli) showLetters(found *messages.ListDeadResponse, page int) error {
 		}
 		return c.writeList(list, document.Object{{Name: "dead", Value: list}, {Name: "page", Value: page}, {Name: "more", Value: found.NextPageToken != ""}})
 	}
+	if onlyIDs {
+		for _, l := range found.Letters {
+			fmt.Fprintln(c.out, l.Call.Id)
+		}
+		return nil
+	}
 	var rows [][]string
 	for _, l := range found.Letters {
 		rows = append(rows, []string{l.Call.Socket, l.Call.Id, clock(l.Died), l.Call.GetError().GetType(), firstLine(l.Call.GetError().GetMessage()), kindOfLetter(l), yesNo(l.Edited)})
 	}
-	if err := c.table([]string{"Socket", "ID", "Died", "Type", "Reason", "What", "Edited"}, rows); err != nil {
-		return err
-	}
-	if found.NextPageToken != "" {
-		c.more(page, messages.MaxDead)
-	}
-	return nil
+	return c.table([]string{"Socket", "ID", "Died", "Type", "Reason", "What", "Edited"}, rows)
 }
 
 func kindOfLetter(l *messages.DeadInfo) string {

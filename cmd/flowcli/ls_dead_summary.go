@@ -27,6 +27,15 @@ func (c *cli) summarizeDead(ctx context.Context, f *deadFilter) error {
 	if err != nil {
 		return err
 	}
+	var grouped int64
+	for _, g := range summary.Groups {
+		grouped += g.Count
+	}
+	if summary.More || grouped < summary.Total {
+		if err := c.partialList("dead letters", fmt.Sprintf("the summary covers only %d dead letters", grouped), "narrow them down with --socket, --type or --since"); err != nil {
+			return err
+		}
+	}
 	list, rows := []document.Object{}, [][]string{}
 	for _, g := range summary.Groups {
 		rows = append(rows, []string{fmt.Sprint(g.Count), g.Socket, g.Type, clock(g.First), clock(g.Last), firstLine(g.Message)})
@@ -35,9 +44,6 @@ func (c *cli) summarizeDead(ctx context.Context, f *deadFilter) error {
 	}
 	if c.structured() {
 		return c.writeList(list, document.Object{{Name: "groups", Value: list}, {Name: "total", Value: summary.Total}, {Name: "more", Value: summary.More}})
-	}
-	if summary.More {
-		c.notef("only the latest %d are counted: narrow them down with --socket or --type", summary.Total)
 	}
 	return c.table([]string{"Count", "Socket", "Type", "First", "Last", "Reason"}, rows)
 }

@@ -30,7 +30,9 @@ dead letters.`,
 				return err
 			}
 			if more := found.Total - int64(len(found.Flows)); more > 0 {
-				c.notef("left out: %s that fare better", counted(more, "flow"))
+				if err := c.partialList("flows", "left out: "+counted(more, "flow")+" that fare better", "flowcli ls plugs lists every connection"); err != nil {
+					return err
+				}
 			}
 			var rows [][]string
 			list := []document.Object{}
@@ -43,7 +45,7 @@ dead letters.`,
 				list = append(list, messageDocument(f.ProtoReflect()))
 			}
 			if c.structured() {
-				return c.writeList(list, document.Object{{Name: "flows", Value: list}})
+				return c.writeList(list, document.Object{{Name: "flows", Value: list}, {Name: "total", Value: found.Total}})
 			}
 			return c.table([]string{"Flow", "Sockets", "Waiting", "Failed", "State"}, rows)
 		},

@@ -58,7 +58,10 @@ func (c *cli) listSlots(ctx context.Context, request *messages.ListSlotsRequest)
 	var rows [][]string
 	for _, node := range found.Nodes {
 		if node.Error != "" {
-			c.notef("node %s does not say what its slots do: %s", node.Node, node.Error)
+			reason := fmt.Sprintf("node %s does not say what its slots do: %s", node.Node, node.Error)
+			if err := c.partialList("slots", reason, "--node lists the slots of one node"); err != nil {
+				return err
+			}
 		}
 		for _, s := range node.Slots {
 			state := s.State

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/csv"
 	"fmt"
 	"slices"
 	"time"
@@ -53,14 +52,26 @@ func (c *cli) writeRows(whole document.Object) error {
 	return c.writeList(whole[0].Value.([]document.Object), whole)
 }
 
+// wantsAllRows reports whether the output is a format without pages, so that a list must be complete.
+func (c *cli) wantsAllRows() bool { return c.csv || c.output == asRows }
+
+// partialList is called before a list is written that lacks rows. It returns an error for the formats
+// that must be complete, and prints the reason on stderr for the others.
+func (c *cli) partialList(what, reason, hint string) error {
+	if c.wantsAllRows() {
+		return messages.Errorf(messages.Exhausted, "list", what, "%s", reason).WithHint("%s", hint)
+	}
+	c.notef("%s; %s", reason, hint)
+	return nil
+}
+
 // writeCSV puts a table on stdout for spreadsheets. One that goes on has its header once.
 func (c *cli) writeCSV(header []string, rows [][]string) error {
-	w := csv.NewWriter(c.out)
 	if !slices.Equal(header, c.headed) {
 		c.headed = header
 		rows = append([][]string{header}, rows...)
 	}
-	return w.WriteAll(rows)
+	return table.WriteCSV(c.out, rows)
 }
 
 // table puts a table on stdout: on a terminal no wider than that, unless all of

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,10 +15,11 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Rows of one answer.
+// Row limits of one statement.
 const (
-	usualSQLRows = 1000
-	mostSQLRows  = 10_000
+	usualSQLRows    = 1000
+	releasedSQLRows = 10_000 // the most that nodes of earlier releases return
+	mostSQLRows     = 100_000
 )
 
 // newSQL is the verb that asks in SQL.
@@ -38,14 +40,11 @@ flowcli --csv sql "select * from dead where died > datetime('now', '-1 day')" > 
 		Args: cobra.ArbitraryArgs,
 	}
 	tables := cmd.Flags().Bool("tables", false, "show the tables, or the columns of those that are named")
-	rows := cmd.Flags().Int32("rows", 0, fmt.Sprintf("most rows of an answer, at most %d (default %d; all of these for jsonl and csv)", mostSQLRows, usualSQLRows))
+	rows := cmd.Flags().Int32("rows", 0, fmt.Sprintf("maximum number of rows, up to %d (default %d in a table; other formats return every row, or fail)", mostSQLRows, usualSQLRows))
 	argv.Short(cmd.Flags(), "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, words []string) error {
 		if *tables {
 			return c.showTables(cmd.Context(), words)
-		}
-		if *rows == 0 && (c.csv || c.output == asRows) {
-			*rows = mostSQLRows
 		}
 		if len(words) == 0 {
 			return c.statements(cmd.Context(), *rows)
@@ -61,15 +60,28 @@ func (c *cli) selectRows(ctx context.Context, statement string, rows int32) erro
 	if err != nil {
 		return err
 	}
-	found, err := net.Select(ctx, &messages.SelectRequest{Statement: statement, Rows: rows})
+	request := &messages.SelectRequest{Statement: statement, Rows: rows}
+	all := rows == 0 && (c.csv || c.structured())
+	if all {
+		request.Rows = releasedSQLRows
+	}
+	found, err := net.Select(ctx, request)
+	if err == nil && all && found.More {
+		request.Rows = mostSQLRows
+		found, err = net.Select(ctx, request)
+	}
 	if err != nil {
 		return err
+	}
+	if all && found.More {
+		return messages.Errorf(messages.Exhausted, "select", "rows", "the result has more than %d rows", len(found.Rows)).
+			WithHint("read it in parts with WHERE, or with ORDER BY, LIMIT and OFFSET")
 	}
 	if err := c.showRows(found); err != nil {
 		return err
 	}
 	if found.More {
-		c.notef("there are more rows than these %d: -r gives up to %d, LIMIT and OFFSET the others", len(found.Rows), mostSQLRows)
+		c.notef("there are more rows than these %d: -r returns up to %d", len(found.Rows), mostSQLRows)
 	}
 	return nil
 }
@@ -97,12 +109,11 @@ func (c *cli) showRows(found *messages.SelectResponse) error {
 
 // distinct gives columns names that an object can have: joined tables may have several of one name.
 func distinct(columns []string) []string {
-	seen, names := map[string]int{}, make([]string, len(columns))
-	for i, name := range columns {
-		if seen[name]++; seen[name] > 1 {
-			name = fmt.Sprintf("%s_%d", name, seen[name])
+	names := slices.Clone(columns)
+	for i, column := range columns {
+		for n := 2; slices.Contains(names[:i], names[i]) || n > 2 && slices.Contains(columns, names[i]); n++ {
+			names[i] = fmt.Sprintf("%s_%d", column, n)
 		}
-		names[i] = name
 	}
 	return names
 }
@@ -135,6 +146,15 @@ func (c *cli) showTables(ctx context.Context, names []string) error {
 			list = append(list, messageDocument(t.ProtoReflect()))
 		}
 		return c.writeList(list, document.Object{{Name: "tables", Value: list}})
+	}
+	if len(names) > 0 && c.csv {
+		var rows [][]string
+		for _, t := range tables {
+			for _, row := range columnRows(t) {
+				rows = append(rows, append([]string{t.Name}, row...))
+			}
+		}
+		return c.table(append([]string{"Table"}, columnHeader...), rows)
 	}
 	if len(names) > 0 {
 		for _, t := range tables {
