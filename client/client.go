@@ -68,7 +68,7 @@ const (
 type Options struct {
 	// Addresses of nodes: host:port, or URLs, which may have a path prefix.
 	// The first that answers is used until it fails.
-	// Empty, without Discover: those in FLOW_API, parted by commas,
+	// Empty, without Discover: the comma-separated ones in FLOW_API,
 	// else this user's nodes on this machine.
 	Addresses []string
 	// Discover gives addresses when there are none, and again when none of

@@ -255,11 +255,14 @@ func TestAnswerIsResentIfItWasNotDelivered(t *testing.T) {
 	down := start(t, newNetwork())
 	var requests atomic.Int32
 	c := connectThrough(t, client.Options{Addresses: []string{down.address}, Patience: time.Minute}, newProxy(t, address, func(w http.ResponseWriter, r *http.Request, forward http.Handler) {
-		if requests.Add(1) == 1 {
+		switch requests.Add(1) {
+		case 1:
 			w.WriteHeader(http.StatusTooManyRequests)
-			return
+		case 2:
+			_ = connect.NewErrorWriter().Write(w, r, wire(messages.Errorf(messages.NotLeader, "answer", "", "not the leader")))
+		default:
+			forward.ServeHTTP(w, r)
 		}
-		forward.ServeHTTP(w, r)
 	}))
 	down.kill()
 	_, err := c.Answer(within(t, time.Minute), &messages.AnswerRequest{Id: "id", Event: "approved"})

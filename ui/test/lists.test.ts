@@ -7,7 +7,7 @@ import { stage } from "./stage.js";
 
 const { network, visitor } = stage();
 
-/** visitWithoutWorker opens a page that polls by itself. Playwright does not see a shared worker's requests. */
+/** visitWithoutWorker opens a page that polls without the shared worker. Playwright cannot see a shared worker's requests. */
 async function visitWithoutWorker(): Promise<Page> {
   const page = await visitor.visit();
   await page.addInitScript("delete globalThis.SharedWorker");

@@ -56,7 +56,7 @@ describe("behind nginx", { skip: missing && `there is no ${missing}` }, () => {
 
   after(() => Promise.all([browser?.close(), nginx?.kill() && once(nginx, "exit")]).then(() => network.remove()));
 
-  test("nginx does not hold back a stream's first message", async () => {
+  test("nginx does not buffer a stream", async () => {
     const request = Buffer.from('{"name": "shop.say"}');
     const response = await fetch(`${urls["without TLS, below a prefix"]}/flow.v1.Tasks/Listen`, {
       method: "POST", headers: { "Content-Type": "application/connect+json", Authorization: `Bearer ${token}` },
