@@ -81,11 +81,11 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-var word = regexp.MustCompile("(?m)^\\| [^|]+ \\| [^|]+ \\| ([^|]+) \\| `[a-z]+\\.([A-Z]\\w+)` in `([^`]+)` \\| `([^`]+_test\\.go)` \\|$")
+var word = regexp.MustCompile("(?m)^\\| [^|]+ \\| ([^|]+) \\| `[a-z]+\\.([A-Z]\\w+)` in `([^`]+)` \\| `([^`]+_test\\.go)` \\|$")
 
-// TestConceptsAreWhereThePageSays: the folder of each word, its main type in its file, and its test.
+// TestConceptsAreWhereThePageSays checks each concept's folder, main type and test in the code map.
 func TestConceptsAreWhereThePageSays(t *testing.T) {
-	text, err := os.ReadFile("docs/concepts.md")
+	text, err := os.ReadFile("docs/internals/code-map.md")
 	if err != nil {
 		t.Fatal(err)
 	}
