@@ -240,7 +240,8 @@ class Request:
         """Reports whether all was written. A server that rejects a request early may still have sent a response."""
         try:
             for start in range(0, len(payload), 1 << 20):
-                sock.settimeout(self.timeout())
+                if sock.gettimeout() != (timeout := self.timeout()):
+                    sock.settimeout(timeout)
                 sock.sendall(payload[start : start + (1 << 20)])
         except (BrokenPipeError, ConnectionResetError):
             return False
@@ -286,6 +287,8 @@ class Request:
         error, creates = refusal(answer), self.method in _CREATES_CALLS
         if answer["code"] == "unavailable" or creates and answer["code"] in ("deadline_exceeded", "canceled"):
             self.uncertain = True
+            if answer["code"] == "deadline_exceeded" and self._wait:  # the node needs longer, for example for a large result
+                self._set_wait(max(self._wait, POLL_TIMEOUT))
             return self._retry(Unreachable(str(error)), error._retry_after, from_node=True)
         if isinstance(error, Full) and (creates or retry_after):
             return self._retry(error, error._retry_after or retry_after, from_node=True)
@@ -331,7 +334,10 @@ class Request:
     def _shorten_wait(self) -> None:
         """Makes a long poll short, so that it also succeeds behind a proxy that cuts off slow responses."""
         if self._wait > 1 and "timeout" in self._fields and self.method not in _CREATES_CALLS:
-            self._wait, self._body = 1.0, _encode({**self._fields, "timeout": 1000}).encode()
+            self._set_wait(1.0)
+
+    def _set_wait(self, wait: float) -> None:
+        self._wait, self._body = wait, _encode({**self._fields, "timeout": int(wait * 1000)}).encode("utf-8", "surrogatepass")
 
     def expired(self) -> FlowError:
         """Returns the error for a request whose time is up. Full means that it certainly had no effect."""

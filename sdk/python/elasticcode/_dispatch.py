@@ -111,7 +111,7 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
     for _, group, index in mux.unsent(threading.get_ident()):
         mux.wait_accepted(group, index)
     # A slow call returns its id after a second, so that Ctrl-C can name it and a notebook can show it.
-    wait = 1.0 + (_size(request) + len(data or "")) / (1 << 20)
+    wait = 1.0 + (_size(request) + len(data or "")) // (1 << 20)
     fields = fields_of(request, request.get("key") or _client.new_key(), data)
     fields["timeout"] = int(wait * 1000)
     with _client.lent_cpu(blocks=True):

@@ -48,12 +48,12 @@ class Mux:
         self.lock = threading.RLock()  # reentrant, since signal handlers and finalizers may submit calls
         self.failures = Failures()
         self.waits = Waits(self.lock)
-        self.outbox = Outbox(self.lock, self.failures, self.waits.add)
+        self.outbox = Outbox(self, self.lock, self.failures, self.waits.add)
         self.threadless = False  # the I/O thread could not start, so waiting threads run the loop
         self._loop: Loop | None = None
         self._driver = threading.Lock()
         self._io_thread = 0
-        self._joins: bool | None = None  # the process joins its threads at exit
+        self._joins = True  # the process joins its threads at exit
         self._keeping = False  # the keeper thread runs
         self._pipelines = False  # submit() may queue a call without further checks
         self._requests = Limit(_MAX_REQUESTS)
@@ -143,7 +143,6 @@ class Mux:
                     return None
                 if self.outbox.has_space(size) or threading.get_ident() == self._io_thread:
                     group, index = self.outbox.add(network, request, data, size, parent, owner)
-                    group.mux = self
                     break
                 if asyncio._get_running_loop() is not None:
                     raise Full(f"too many unsent calls (limit {_outbox.MAX_CALLS} calls or {_outbox.MAX_BYTES >> 20} MiB); await some results first, or use aenqueue()")
@@ -165,8 +164,7 @@ class Mux:
         ending = not main.is_alive()
         if ending and (thread is main or thread.daemon):  # Python may have joined its threads already
             return False
-        if self._joins is None:
-            self._joins = _process.joins_threads_at_exit()
+        self._joins = self._joins and _process.joins_threads_at_exit()  # a spawned child becomes daemonic after its imports
         if not self._joins and asyncio._get_running_loop() is None:
             return False
         self._started()
@@ -185,6 +183,7 @@ class Mux:
                 if not self.outbox.lanes and (ending or not self.failures.repeats):
                     self._keeping = self._pipelines = False
                     break
+            self._started().wake()  # in case KeyboardInterrupt ended a submit() before its wake-up
             notice = notice or (time.monotonic() + _EXIT_NOTICE if ending else None)
             if notice and time.monotonic() >= notice:
                 notice = float("inf")

@@ -40,11 +40,11 @@ class Lane:
 class Outbox:
     """Callers of add(), has_space() and newest() hold the lock. The other methods run on the I/O thread."""
 
-    def __init__(self, lock: threading.RLock, failures: Failures, accepted: Callable[[Group], None]) -> None:
+    def __init__(self, mux: object, lock: threading.RLock, failures: Failures, accepted: Callable[[Group], None]) -> None:
         self.lanes: dict[tuple[Network, str], Lane] = {}
         self.calls = self.bytes = 0
         self.on_progress: list[Listener] = []
-        self._lock, self._failures, self._accepted = lock, failures, accepted
+        self._mux, self._lock, self._failures, self._accepted = mux, lock, failures, accepted
         self._sending: set[Network] = set()
 
     def has_space(self, size: int) -> bool:
@@ -57,6 +57,7 @@ class Outbox:
         fits = group is not None and not group.sealed and len(group.data) < _MAX_ITEMS and group.size + size <= _MAX_REQUEST_BYTES
         if group is None or not (fits and group.request == request and group.owner == owner and group.parent == parent):
             group = Group(network)
+            group.mux = self._mux
             group.request, group.parent, group.owner, group.queued = request, parent, owner, time.monotonic()
             group.key = request.get("key") or _client.new_key()
             group.sealed = "key" in request or "workflow" in request or "positional" in request  # these fit in no batch

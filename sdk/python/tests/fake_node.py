@@ -11,6 +11,7 @@ import collections
 import contextlib
 import json
 import socket
+import ssl
 import sys
 import threading
 import unittest
@@ -88,7 +89,12 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_CONNECT(self) -> None:
         self.server.requests.append((self.path, dict(self.headers), None))
-        self.respond(407, b"", {})
+        if self.server.tunnel is None:
+            self.respond(407, b"", {})
+            return
+        self.wfile.write(b"HTTP/1.1 200 Connection established\r\n\r\n")
+        self.server.tunnel.finish_request(self.connection, self.client_address)
+        self.close_connection = True
 
     def serve(self) -> None:
         if self.server.legacy and self.method in ("Send", "Wait"):
@@ -124,6 +130,8 @@ class FakeNode(ThreadingHTTPServer):
         self.always: dict[str, Fault] = collections.defaultdict(lambda: Handler.serve)  # for those after that
         self.item_errors: collections.deque[str] = collections.deque()  # kinds for the next items of Send or Wait, after they took effect
         self.capacity: dict[str, int] = {}  # calls that a socket takes
+        self.tls: ssl.SSLContext | None = None
+        self.tunnel: FakeNode | None = None  # where CONNECT leads
         self.legacy = self.released = False
         self.calls: dict[str, tuple[str, Any]] = {}  # socket and argument by id, in the order of acceptance
         self._keys: dict[str, tuple[Any, str]] = {}
@@ -133,6 +141,10 @@ class FakeNode(ThreadingHTTPServer):
         with contextlib.suppress(OSError):
             while True:
                 self.process_request(*self.get_request())
+
+    def finish_request(self, request: Any, address: Any) -> None:
+        with self.tls.wrap_socket(request, server_side=True) if self.tls else contextlib.nullcontext(request) as connection:
+            super().finish_request(connection, address)
 
     def handle_error(self, *_: Any) -> None:
         if not isinstance(sys.exc_info()[1], OSError):  # clients close waits that they no longer need

@@ -2,7 +2,11 @@
 
 import asyncio
 import os
+import shutil
+import ssl
+import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -122,6 +126,32 @@ class Proxies(WithFakeNode):
         self.assertEqual(
             seen, [("http://flow.test:7460/prefix/flow.v1.Tasks/Submit", "flow.test:7460", "Basic YW5uOnBAc3M=")] * 2 + [("flow.test:443", "flow.test:443", "Basic YW5uOnBAc3M=")]
         )
+
+
+@unittest.skipUnless(shutil.which("openssl"), "SKIPPED: creating a certificate needs openssl")
+class TLS(WithFakeNode):
+    def setUp(self):
+        super().setUp()
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.certificate, key = f"{directory.name}/certificate", f"{directory.name}/key"
+        command = "openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=flow.test -addext subjectAltName=DNS:flow.test,IP:127.0.0.1".split()
+        subprocess.run([*command, "-out", self.certificate, "-keyout", key], check=True, capture_output=True)
+        self.node.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.node.tls.load_cert_chain(self.certificate, key)
+
+    def test_large_values_travel_directly_and_through_a_tunnel(self):
+        proxy, value = self.start_node(), "x" * 5_000_000
+        proxy.tunnel = self.node
+        for url in (self.node.url.replace("http", "https"), "https://flow.test"):
+            with mock.patch.dict(os.environ, {"SSL_CERT_FILE": self.certificate, "HTTPS_PROXY": proxy.url}, clear=True):
+                self.connect(url)
+                self.assertTrue(f.enqueue(value).get(WAIT) == asyncio.run(asyncio.wait_for(f.submit(value), WAIT)) == value)
+        self.assertEqual({path for path, _, _ in proxy.requests}, {"flow.test:443"})
+
+    def test_an_unknown_certificate_gets_no_request(self):
+        with mock.patch.dict(os.environ, {}, clear=True):
+            self.assertRaises(ssl.SSLCertVerificationError, _client.Endpoint(self.node.url.replace("http", "https"), {}).connect, WAIT)
 
 
 if __name__ == "__main__":

@@ -104,6 +104,10 @@ class ExactlyOnce(WithFakeNode):
                 self.assertEqual(WAYS[way](way), way)
         self.assertEqual(self.node.arguments(), ["submit", "call"])
 
+    def test_a_call_gives_a_slow_node_more_time(self):
+        self.node.faults["Run"].append(node_error("DEADLINE"))
+        self.assertEqual((f(1), [body["timeout"] for body in self.node.bodies("Run")]), (1, [1000, 20_000]))
+
     def test_an_item_with_an_unknown_outcome_is_resent_before_later_ones(self):
         self.node.item_errors.extend(["UNAVAILABLE", "DEADLINE", "NOT_LEADER"])
         with one_request():
