@@ -56,6 +56,7 @@ func half(verb *cobra.Command, err error) error {
 // execute carries out args, and gives the command that they name, if any.
 func execute(ctx context.Context, c *cli, root *cobra.Command, args []string) (*cobra.Command, error) {
 	root.InitDefaultHelpCmd()
+	readDecimal(root)
 	line, wrong := rewrite(root, args)
 	for _, g := range line.Globals {
 		flags := root.PersistentFlags()

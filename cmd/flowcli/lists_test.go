@@ -83,3 +83,10 @@ func TestColumnsOfOneNameGetDistinctKeys(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestALeadingZeroIsNotOctal(t *testing.T) {
+	s := newShell(t, &fake{tables: countingTables{}})
+	if r := s.run("sql", "20", "--rows", "010", "-o", "jsonl"); strings.Count(r.out, "\n") != 10 {
+		t.Errorf("got %d rows, want 10: %s", strings.Count(r.out, "\n"), r.err)
+	}
+}

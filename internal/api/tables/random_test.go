@@ -75,7 +75,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// serveVariedCalls serves a network that stands still. It has calls in several states, names that
+// serveVariedCalls serves an idle network. It has calls in several states, names that
 // differ only in case or look like numbers, a socket that was deleted, one that was deleted and
 // added again, and workflows, one of them named like a socket.
 func serveVariedCalls(t *testing.T) (*served, []*tables.Table) {
