@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -112,4 +113,91 @@ func TestConceptsAreWhereThePageSays(t *testing.T) {
 func declared(file, name string) bool {
 	text, err := os.ReadFile(file)
 	return err == nil && regexp.MustCompile(`(?m)^((type|const|message) |\t)`+name+`\b`).Match(text)
+}
+
+var (
+	codeSpan = regexp.MustCompile("`([^`]+)`")
+	// pathLike matches a relative path, which may be a glob. A trailing Go symbol is not captured.
+	pathLike = regexp.MustCompile(`^([\w*][\w*./-]*?)(?:\.[A-Z]\w*)*$`)
+	// foreignPaths look like paths in this repository, but refer to something else.
+	foreignPaths = []string{
+		"internal/deps/acorn",   // a module inside Node.js
+		"tools/KEY",             // in a node's data directory
+		"tools/resize-image.py", // in a user's repository
+	}
+)
+
+// pathIndex holds the paths that a page may mention.
+type pathIndex struct {
+	fromRoot map[string]bool // every file and folder
+	anywhere map[string]bool // every file, with any number of leading folders omitted
+}
+
+func newPathIndex(files []string) pathIndex {
+	index := pathIndex{map[string]bool{}, map[string]bool{}}
+	for _, file := range files {
+		parts := strings.Split(file, "/")
+		for i := range parts {
+			index.fromRoot[path.Join(parts[:i+1]...)] = true
+			index.anywhere[path.Join(parts[i:]...)] = true
+		}
+	}
+	return index
+}
+
+// missing returns the repository paths in the text's code spans that match no file or folder. A
+// path that starts with a top-level folder is relative to the root. Any other path counts only if it
+// names a Go or protobuf file.
+func (index pathIndex) missing(text string) (missing []string) {
+	for _, span := range codeSpan.FindAllStringSubmatch(text, -1) {
+		found := pathLike.FindStringSubmatch(span[1])
+		if found == nil || slices.Contains(foreignPaths, span[1]) {
+			continue
+		}
+		name, known := found[1], index.anywhere
+		if top, _, nested := strings.Cut(name, "/"); nested && index.fromRoot[top] {
+			known = index.fromRoot
+		} else if ext := path.Ext(name); ext != ".go" && ext != ".proto" {
+			continue
+		}
+		if !matchesAny(path.Clean(name), known) {
+			missing = append(missing, span[1])
+		}
+	}
+	return missing
+}
+
+// matchesAny reports whether a glob matches one of the paths.
+func matchesAny(glob string, paths map[string]bool) bool {
+	if !strings.Contains(glob, "*") {
+		return paths[glob]
+	}
+	for name := range paths {
+		if ok, _ := path.Match(glob, name); ok {
+			return true
+		}
+	}
+	return false
+}
+
+func TestMissingPathsAreFound(t *testing.T) {
+	index := newPathIndex([]string{"cmd/cli/main.go", "docs/start.md"})
+	valid := "`cmd/cli/` `cmd/cli.Run` `cmd/*/main.go` `cli/main.go` `main.go` `Tasks/Run` `net/http` `.proto` "
+	got := index.missing(valid + "`cmd/gone/` `cmd/gone.Run` `docs/*.txt` `old/main.go` `api.proto`")
+	if want := []string{"cmd/gone/", "cmd/gone.Run", "docs/*.txt", "old/main.go", "api.proto"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestPathsInPagesExist(t *testing.T) {
+	out, err := exec.Command("git", "ls-files").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	index := newPathIndex(strings.Fields(string(out)))
+	for _, page := range documents(t) {
+		for _, name := range index.missing(prose(t, page)) {
+			t.Errorf("%s mentions %s, which is not in the repository", page, name)
+		}
+	}
 }
