@@ -41,7 +41,7 @@ func shapes() map[string]shape {
 		"Python files alone":                   {files: map[string]string{"pkg/m.py": "def f(): return 42\n"}},
 		"`requirements.txt`":                   {files: pkg("requirements.txt", "little==1.0\n")},
 		"`requirements.txt` beside the module": {files: pkg("pkg/requirements.txt", "little\n", "requirements.txt", "not-there\n")},
-		"`pyproject.toml` without `[build-system]`, as uv and PDM begin one": {files: pkg("pyproject.toml", "[project]\nname = \"app\"\ndependencies = [\"little>=1\"]\n", "other/__init__.py", "")},
+		"`pyproject.toml` without `[build-system]`, as uv and PDM create it": {files: pkg("pyproject.toml", "[project]\nname = \"app\"\ndependencies = [\"little>=1\"]\n", "other/__init__.py", "")},
 		"Poetry with `package-mode = false`": {files: pkg("pyproject.toml", "[tool.poetry]\npackage-mode = false\n[tool.poetry.dependencies]\npython = \"^3.8\"\nlittle = \"^1.0\"\n"+
 			"[build-system]\nrequires = [\"poetry-core\"]\nbuild-backend = \"poetry.core.masonry.api\"\n")},
 		"`setup.py`":                               {files: pkg("setup.py", "from setuptools import setup, find_packages\nsetup(name='pkg', version='1', packages=find_packages(), install_requires=['little'])\n")},
@@ -57,11 +57,11 @@ func shapes() map[string]shape {
 		"uv":     {files: map[string]string{"src/pkg/__init__.py": "", "src/pkg/m.py": needs42, "pyproject.toml": built("uv_build", "uv_build")}},
 		"maturin and an extension in Rust": {files: pkg("pkg/m.py", "from pkg import native\ndef f(): return native.answer\n", "pyproject.toml", built("maturin>=1", "maturin"),
 			"Cargo.toml", "[package]\nname = \"native\"\n", "src/lib.rs", "")},
-		"a build tool, and no folder of the project's name": {module: "tasks", files: map[string]string{"tasks.py": needs42, "pyproject.toml": built("hatchling", "hatchling.build")}},
+		"a build tool, and no folder with the project's name": {module: "tasks", files: map[string]string{"tasks.py": needs42, "pyproject.toml": built("hatchling", "hatchling.build")}},
 
 		"data files beside the modules": {files: pkg("pkg/words.txt", "a word", "pkg/m.py", "import os\ndef f(): return open(os.path.join(os.path.dirname(__file__), 'words.txt')).read()\n",
 			"pyproject.toml", built("flit_core", "flit_core.buildapi")), want: "a word"},
-		"a module that is a link": {module: "linked", files: map[string]string{"lib/real.py": "def f(): return 42\n", "linked.py": "-> lib/real.py"}},
+		"a module that is a symbolic link": {module: "linked", files: map[string]string{"lib/real.py": "def f(): return 42\n", "linked.py": "-> lib/real.py"}},
 		"submodules": {files: map[string]string{"pkg/m.py": "from vendored import part\ndef f(): return part.x\n"}, change: func(t *testing.T, r *repository) {
 			part := newRepository(t, map[string]string{"part.py": "x = 42\n"})
 			head, err := part.git.Reference(plumbing.HEAD, true)
@@ -71,7 +71,7 @@ func shapes() map[string]shape {
 			r.submodule("vendored", head.Hash().String())
 			r.commit("with a part", map[string]string{".gitmodules": "[submodule \"v\"]\n\tpath = vendored\n\turl = " + part.dir + "\n"})
 		}},
-		"files of Git LFS": {files: map[string]string{"pkg/m.py": "import os\ndef f(): return os.path.getsize(os.path.join(os.path.dirname(__file__), 'model.bin'))\n", "pkg/model.bin": pointer},
+		"Git LFS files": {files: map[string]string{"pkg/m.py": "import os\ndef f(): return os.path.getsize(os.path.join(os.path.dirname(__file__), 'model.bin'))\n", "pkg/model.bin": pointer},
 			change: func(t *testing.T, r *repository) {
 				object := filepath.Join(r.dir, ".git", "lfs", "objects", oid[:2], oid[2:4], oid)
 				if err := os.MkdirAll(filepath.Dir(object), 0o700); err != nil {
