@@ -93,12 +93,12 @@ race: ## the packages with goroutines, under the race detector (which needs a C 
 	@$(if $(HAS_CC),set -x; export CGO_ENABLED=1; $(COMPILE) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null && GORACE=atexit_sleep_ms=0 $(TEST) -race -short $(RACED:%=./%/...),echo 'race: SKIPPED, there is no C compiler')
 
 packages: ## as root on Debian, install the programs that some tests need; without them, those tests report SKIPPED
-	@for c in strace nft ip nsenter redis-server nginx pgbouncer promtool; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
+	@for c in strace nft ip nsenter redis-server nginx openssl pgbouncer promtool; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
 	ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing="$$missing postgres"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then echo "packages: tests that need these programs are SKIPPED:$$missing"; exit 0; fi; \
 	echo "installing the packages for:$$missing"; \
-	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql nginx-light pgbouncer prometheus >/dev/null; } || \
+	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql nginx-light openssl pgbouncer prometheus >/dev/null; } || \
 		echo "packages: the installation failed; tests that need these programs are SKIPPED:$$missing"
 
 # Most of these tests wait for nodes more than they compute, so that two halves run at a time.
