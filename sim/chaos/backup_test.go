@@ -28,7 +28,7 @@ func TestBackupAndRestore(t *testing.T) {
 	known := ledger.At(other)
 	at := w
 	paths := strings.NewReplacer("/backup/flow", filepath.Join(t.TempDir(), "flow"), "/var/lib/flow", other.Nodes[0].Data)
-	for _, command := range runbook(t, "backup.md") {
+	for _, command := range runbook(t, "backup.md#Back up and restore a network") {
 		if strings.HasPrefix(command, "node --data") { // with ports and a place that are free here
 			end()
 			start(t, other.Nodes[0])

@@ -22,7 +22,7 @@ func TestMajorityLost(t *testing.T) {
 	if err := w.Nodes[0].Stop(); err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range runbook(t, "recover.md") {
+	for _, command := range runbook(t, "recover.md#Recover from one node") {
 		command = strings.ReplaceAll(command, "/var/lib/flow", w.Nodes[0].Data)
 		if strings.HasPrefix(command, "node --data") {
 			start(t, w.Nodes[0])

@@ -32,7 +32,7 @@ func TestRunbooksOfNodes(t *testing.T) {
 		}
 		awaitReady(t, all, 1)
 	}
-	follow("Three nodes from nothing")
+	follow("Create a three-node cluster")
 	a, b, c := all.Nodes[0], all.Nodes[1], all.Nodes[2]
 	repository, err := MakeRepository(t.Context(), "../../examples/processors", t.TempDir())
 	succeeds(t, err)
@@ -85,7 +85,7 @@ func TestRunbookOfCopiedDirectories(t *testing.T) {
 	w.Close()
 	var steps []string
 	for i, n := range moved.Nodes {
-		steps = runbook(t, "move.md#All at once, by copying", "/mnt/old/flow", w.Nodes[i].Data, "/var/lib/flow", n.Data,
+		steps = runbook(t, "move.md#Copy the data directories", "/mnt/old/flow", w.Nodes[i].Data, "/var/lib/flow", n.Data,
 			"10.1.0.1:7462", moved.Nodes[0].GossipAddress(), "10.1.0.2:7462", moved.Nodes[1].GossipAddress(), "10.1.0.3:7462", moved.Nodes[2].GossipAddress())
 		typeIn(t, moved, steps[0])
 		n.Flags = portable(steps[1])

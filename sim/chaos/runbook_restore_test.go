@@ -29,7 +29,7 @@ func TestRunbooksOfGoingBack(t *testing.T) {
 	succeeds(t, err)
 	words := []string{"/backup/flow", backups, "2026-12-20 03:00", moment, "/tmp/then", beside.Nodes[0].Data, "127.0.0.1:7560", beside.Nodes[0].Address(),
 		"then.yaml", filepath.Join(t.TempDir(), "then.yaml"), "compose apply", "compose apply --yes", "/var/lib/flow", n.Data}
-	steps := runbook(t, "backup.md#One object back", words...)
+	steps := runbook(t, "backup.md#Restore one object", words...)
 	typeIn(t, w, steps[0])
 	launch(t, beside, beside.Nodes[0])
 	awaitReady(t, beside, 0)
@@ -38,7 +38,7 @@ func TestRunbooksOfGoingBack(t *testing.T) {
 		t.Errorf("it was\n%s\nand is\n%s", before, after)
 	}
 
-	steps = runbook(t, "backup.md#The whole network back", words...)
+	steps = runbook(t, "backup.md#Roll back the whole network", words...)
 	succeeds(t, n.Stop()) // in the place of systemctl
 	typeAll(t, w, steps[1:3])
 	start(t, n)
@@ -51,7 +51,7 @@ func TestDamagedBackupRestoresNothing(t *testing.T) {
 	drill(t)
 	w, _ := started(t, 1)
 	file, data := filepath.Join(t.TempDir(), "flow.flowbak"), filepath.Join(t.TempDir(), "data")
-	steps := runbook(t, "backup.md", "/backup/flow.flowbak", file, "/var/lib/flow", data)
+	steps := runbook(t, "backup.md#Back up and restore a network", "/backup/flow.flowbak", file, "/var/lib/flow", data)
 	typeIn(t, w, steps[0])
 	whole, err := os.ReadFile(file)
 	succeeds(t, err)

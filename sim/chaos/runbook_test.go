@@ -12,27 +12,27 @@ import (
 	"time"
 )
 
-// typedCommand is a command at the start of a table's last cell, or a line of a block.
-var typedCommand = regexp.MustCompile("(?m)^\\|.+\\| `([^`]+)`[^|\n]*\\|$|^(flow(?:cli|-node) .*)$")
+// shellBlock matches a fenced block of commands, which may be indented in a numbered step.
+var shellBlock = regexp.MustCompile("(?s)```bash\n(.*?)```")
 
-// runbook gives the commands of "PAGE#HEADING" in docs/operations, or those above the page's first section, with pairs of words
-// replaced. What `make install` puts into the PATH as flow-node is bin/node.
-func runbook(t *testing.T, page string, words ...string) (commands []string) {
+// runbook returns the commands in the bash blocks of a section of docs/operations, named as
+// "PAGE#HEADING". Words are pairs of old and new strings to replace in each command. The installed
+// name flow-node becomes node, its name in bin/.
+func runbook(t *testing.T, section string, words ...string) (commands []string) {
 	t.Helper()
-	file, heading, below := strings.Cut(page, "#")
-	whole, err := os.ReadFile("../../docs/operations/" + file)
+	file, heading, _ := strings.Cut(section, "#")
+	page, err := os.ReadFile("../../docs/operations/" + file)
 	succeeds(t, err)
-	text := string(whole)
-	if below {
-		_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
-	}
+	_, text, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
 	here := strings.NewReplacer(append([]string{"flow-node", "node"}, words...)...)
-	for _, found := range typedCommand.FindAllStringSubmatch(text, -1) {
-		commands = append(commands, here.Replace(found[1]+found[2]))
+	for _, block := range shellBlock.FindAllStringSubmatch(text, -1) {
+		for line := range strings.Lines(strings.TrimSpace(block[1])) {
+			commands = append(commands, here.Replace(strings.TrimSpace(line)))
+		}
 	}
 	if len(commands) == 0 {
-		t.Fatalf("%s has no commands", page)
+		t.Fatalf("%s has no commands", section)
 	}
 	return commands
 }

@@ -28,7 +28,7 @@ func TestVersionsMix(t *testing.T) {
 	ledger, end := driven(t, w, 2)
 	changeTo := func(dir string, flags ...string) {
 		for i, n := range w.Nodes {
-			before, steps := ledger.Len(), runbook(t, "upgrade.md", "NAME", n.Name)
+			before, steps := ledger.Len(), runbook(t, "upgrade.md#Rolling upgrade", "NAME", n.Name)
 			typeAll(t, w, steps[:2])
 			succeeds(t, n.Stop())
 			n.Bin, n.Flags = dir, flags
