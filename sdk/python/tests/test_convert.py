@@ -47,7 +47,7 @@ def arrives(value, hint):
 class Convert(unittest.TestCase):
     def test_a_text_that_is_no_number_is_named(self):
         with self.assertRaisesRegex(ValueError, "argument price is no Decimal: it is '1,5'"):
-            convert("1,5", Decimal, "price")
+            convert("1,5", Decimal, "argument price")
 
     def test_rows_become_a_table(self):
         table = type("DataFrame", (list,), {})
