@@ -8,9 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 const anHour = `{"lifetime": 3600000}`
@@ -203,4 +206,25 @@ func TestChangingOwnPasswordNeedsTheOldOne(t *testing.T) {
 	for _, name := range []string{"admin", admin.Object.ID} {
 		s.answers(short, "Objects/Update", change(name, "", "second one"), 403, "requires the current one")
 	}
+}
+
+func TestListenerReceivesOnlyWhatItsTokenMayRead(t *testing.T) {
+	s := access(t, []string{"READ_SOCKET sample.emit_one"})
+	request := connect.NewRequest(&messages.ListenRequest{Channels: []string{"task"}, Since: 1})
+	request.Header().Set("Authorization", "Bearer "+tokenOf("limited"))
+	s.answers(tokenOf("owner"), "Tasks/Run", emitOne, 200, "") // after the call of sample.fails, in the same partition
+	stream, err := messagesconnect.NewTasksClient(s.client, s.URL, connect.WithGRPC()).Listen(s.Within(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stream.Close()
+	for stream.Receive() {
+		if notice := stream.Msg(); notice.Channel != "" {
+			if notice.Socket != "sample.emit_one" {
+				t.Errorf("the first notice is %v", notice)
+			}
+			return
+		}
+	}
+	t.Errorf("no notice arrived: %v", stream.Err())
 }
