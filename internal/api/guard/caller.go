@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -68,13 +67,6 @@ func tokenOf(header http.Header) string {
 		return token
 	}
 	return ""
-}
-
-// IsToken says whether a text has the form of a token.
-func IsToken(text []byte) bool {
-	return bytes.HasPrefix(text, []byte(tokenPrefix)) && !bytes.ContainsFunc(text, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_' || r == '-')
-	})
 }
 
 // splitToken gives the name of a token, and what proves that somebody has it.
