@@ -37,6 +37,20 @@ func ensureKey[Request any](m *Request) (*Request, error) {
 	case *messages.RunRequest, *messages.SubmitBatchRequest, *messages.PublishRequest:
 		withID, err := withKey(request.(keyed))
 		return any(withID).(*Request), err
+	case *messages.SendRequest:
+		request = proto.CloneOf(request)
+		for _, item := range request.GetItems() {
+			var err error
+			if item.GetRun() != nil {
+				item.Run, err = withKey(item.Run)
+			} else if item.GetBatch() != nil {
+				item.Batch, err = withKey(item.Batch)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		return any(request).(*Request), nil
 	case *messages.RerunRequest:
 		if request.GetKey() == "" {
 			var err error

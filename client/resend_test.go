@@ -80,6 +80,19 @@ func (l ledgerTasks) Publish(_ context.Context, r *connect.Request[messages.Publ
 	return record(l.ledger, r.Msg.Id, &messages.PublishResponse{Id: "call"})
 }
 
+// Send records the keys of all items as one, which is empty if an item has none.
+func (l ledgerTasks) Send(_ context.Context, r *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
+	keys := ""
+	for _, item := range r.Msg.Items {
+		key := item.GetRun().GetId() + item.GetBatch().GetId()
+		if key == "" {
+			return record(l.ledger, "", &messages.SendResponse{})
+		}
+		keys += key
+	}
+	return record(l.ledger, keys, &messages.SendResponse{})
+}
+
 // RedriveDead is idempotent by the letters' ids. It accepts the first letter and rejects the second.
 func (l ledgerTasks) RedriveDead(_ context.Context, r *connect.Request[messages.RedriveDeadRequest]) (*connect.Response[messages.RedriveDeadResponse], error) {
 	return record(l.ledger, strings.Join(r.Msg.Ids, ","), &messages.RedriveDeadResponse{Redriven: []*messages.Redriven{{}, {Error: messages.InfoOf(errFull)}}})
@@ -163,6 +176,7 @@ func TestLostResponseStartsWorkOnce(t *testing.T) {
 	// Requests are shared between uses, so a key must not be stored in the caller's request.
 	run, batch, publish := &messages.RunRequest{Socket: "s"}, &messages.SubmitBatchRequest{Socket: "s"}, &messages.PublishRequest{Queue: "q"}
 	rerun, queue := &messages.RerunRequest{Id: "old"}, &messages.Object{Name: "q"}
+	items := &messages.SendRequest{Items: []*messages.SendItem{{Run: run}, {Batch: batch}}}
 	methods := map[string]func(context.Context, C) error{
 		"Run":     func(ctx context.Context, c C) error { return errorOf(c.Run(ctx, "s", 1)) },
 		"RunData": func(ctx context.Context, c C) error { return errorOf(c.RunData(ctx, "s", "1")) },
@@ -189,6 +203,9 @@ func TestLostResponseStartsWorkOnce(t *testing.T) {
 		},
 		"Ask Publish": func(ctx context.Context, c C) error {
 			return errorOf(client.Ask(ctx, c, messagesconnect.TasksClient.Publish, publish))
+		},
+		"Ask Send": func(ctx context.Context, c C) error {
+			return errorOf(client.Ask(ctx, c, messagesconnect.TasksClient.Send, items))
 		},
 	}
 	for name, send := range methods {
