@@ -142,6 +142,24 @@ func TestWhatAHandOrAnotherDocumentMadeStays(t *testing.T) {
 	}
 }
 
+func TestUndoWithPruneKeepsUnchangedObjects(t *testing.T) {
+	for name, text := range map[string]string{
+		"a change":  strings.Replace(diamond, "concurrency: 3", "concurrency: 4", 1),
+		"no change": diamond,
+	} {
+		m := newMemory(t)
+		m.compose(&messages.ComposeRequest{Text: diamond})
+		undo := m.compose(&messages.ComposeRequest{Text: text}).Inverse
+		if p := m.plan(&messages.ComposeRequest{Text: undo}); strings.Contains(told(p), "?") {
+			t.Errorf("%s: the plan marks unchanged objects:\n%s", name, told(p))
+		}
+		if p := m.compose(&messages.ComposeRequest{Text: undo, Prune: true}); m.export("shop") != diamond {
+			t.Errorf("%s: the undo document\n%s\ndid\n%s", name, undo, told(p))
+		}
+	}
+	newMemory(t).refused(&messages.ComposeRequest{Text: "name: shop\npartial: maybe"}, messages.Invalid, "true or false")
+}
+
 func TestRefusalChangesNothing(t *testing.T) {
 	m := newMemory(t)
 	m.compose(&messages.ComposeRequest{Text: diamond})

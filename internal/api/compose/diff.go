@@ -147,7 +147,7 @@ func gone(now *Document, there map[Reference]*Object, wanted *Document, prune bo
 			changes = append(changes, &Change{Reference: r, Action: Remove, Before: before})
 		}
 	}
-	if wanted.Name == "" {
+	if wanted.Name == "" || wanted.Partial {
 		return changes
 	}
 	for _, o := range now.Objects {
@@ -185,7 +185,7 @@ func inOrder(changes []*Change) []*Change {
 
 // Inverse is a document that takes changes back.
 func Inverse(name string, changes []*Change) *Document {
-	d := &Document{Name: name}
+	d := &Document{Name: name, Partial: name != ""}
 	for _, c := range changes {
 		switch c.Action {
 		case Add:

@@ -20,6 +20,7 @@ type Document struct {
 	Name    string // of the document: it owns what it makes; empty: it owns nothing
 	Objects []*Object
 	Remove  []Reference // what is to go, whoever made it
+	Partial bool        // the document omits objects that it owns, so nothing is pruned
 }
 
 // Reference names an object.

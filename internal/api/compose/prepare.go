@@ -85,7 +85,7 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 
 // compare fills in a plan, or says which code has to be read before.
 func (s *Service) compare(p *plan, view kv.View, applied uint64, owner string, found map[string]*code) (lacking []*messages.Processor, err error) {
-	now, wanted := Describe(view).only(p.readable), &Document{Name: p.document.Name, Remove: p.document.Remove}
+	now, wanted := Describe(view).only(p.readable), &Document{Name: p.document.Name, Remove: p.document.Remove, Partial: p.document.Partial}
 	if !p.accounts {
 		now = now.withoutAccounts()
 	}

@@ -135,7 +135,7 @@ func each(n *yaml.Node, what string, take func(key, value *yaml.Node) error) err
 }
 
 func (r *reader) top(n *yaml.Node) error {
-	words := []string{"name", "remove", workflows}
+	words := []string{"name", "partial", "remove", workflows}
 	for _, s := range sections {
 		words = append(words, s.name)
 	}
@@ -145,6 +145,11 @@ func (r *reader) top(n *yaml.Node) error {
 			r.document.Name = value.Value
 			return r.checkName(value)
 		case slices.Contains(r.others, key.Value):
+			return nil
+		case key.Value == "partial":
+			if value.ShortTag() != "!!bool" || value.Decode(&r.document.Partial) != nil {
+				return refuse(value, "partial must be true or false")
+			}
 			return nil
 		case key.Value == "remove":
 			return r.remove(value)

@@ -63,6 +63,9 @@ func (d *Document) node(flat bool) *yaml.Node {
 	if d.Name != "" {
 		top.put("name", text(d.Name))
 	}
+	if d.Partial {
+		top.put("partial", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: "true"})
+	}
 	sockets, objects := map[string][]*Object{}, d.Objects // by processor that the document has
 	kept := &yaml.Node{}
 	if !flat {
