@@ -44,6 +44,16 @@ func takeOverRound(ctx *apply.Context, head, round *call.Record, given *messages
 	RunsAgain(ctx, old.Id, round.Id)
 }
 
+// firstRoundDropped reports whether a call resumes a loop whose first round finished and was dropped.
+// The new answer cannot be compared with that round, so every round would run again.
+func firstRoundDropped(ctx *apply.Context, head *call.Record) bool {
+	if ctx.Partition.Level < messages.LevelWorkflowRetention || len(head.Step.GetAnswered()) == 0 {
+		return false
+	}
+	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(head.Step.Answered))
+	return ok && resultDropped(ctx, call.At(ctx.Tx, place).AnswerID())
+}
+
 // pastRound gives a round of the latest call before this one whose loop got so far.
 func pastRound(ctx *apply.Context, head *call.Record, round uint32) (*call.Record, bool) {
 	for range workflow.MostPast {

@@ -34,6 +34,8 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 		round.Step.Trail = trail
 		pass(ctx, ctx.MustSocket(rec.Socket), rec)
 		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
+	case firstRoundDropped(ctx, rec):
+		refuse(ctx, rec, resultGone())
 	default:
 		child := acceptAnswer(ctx, rec, m, nil, &messages.Step{Loop: loopOf(ctx, rec), Trail: trail})
 		takeOverRound(ctx, rec, child, m.GetCall().GetArguments())

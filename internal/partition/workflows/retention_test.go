@@ -109,3 +109,48 @@ func TestADroppedWorkflowKeepsItsKeyForItsOwner(t *testing.T) {
 		}
 	}
 }
+
+// A failed workflow is retained longer than the members that its failure cancelled.
+func TestARerunDoesNotRepeatTheFinishedStepsOfADroppedMember(t *testing.T) {
+	const tree = `{"map":{"pipeline":["emit_one","emit_two"]}}`
+	for stepsDropped, want := range map[bool]string{false: "", true: "gone"} {
+		w := WorldAt(t, messages.LevelWorkflowRetention)
+		keepWorkflows(w, &messages.Retention{Age: 1})
+		if stepsDropped {
+			w.Socket("emit_one", Keeping(&messages.Retention{Age: 1}))
+		}
+		first := Starts(w.Do(WorkflowOf(t, "first", tree, "[1,2]")))
+		second := Starts(w.Ok(first[0]))
+		w.Answer(first[1], messages.Outcome_BAD_RESULT)
+		w.Ok(second[0]) // too late: its member was cancelled
+		w.Later(Second)
+		w.Ticks()
+		for _, s := range rerunOf(w, "second", "first", tree, "[1,2]", &messages.Rerun{}) {
+			if s.SocketName == "mod.emit_one" && string(s.Arguments.Positional[0]) == "1" {
+				t.Errorf("steps dropped: %t: the rerun repeats a step that finished", stepsDropped)
+			}
+		}
+		if got := w.Ended("second").Error.GetType(); got != want {
+			t.Errorf("steps dropped: %t: the rerun has the error %q, want %q", stepsDropped, got, want)
+		}
+	}
+}
+
+func TestARerunDoesNotRepeatALoopWhoseFirstRoundWasDropped(t *testing.T) {
+	const outer = `{"pipeline":["emit_one","do_this"]}`
+	plans := map[string]string{"1": `{"pipeline":[{"run":"do_this","input":false,"args":[2]},"emit_one"]}`, "2": `{"map":"fail","over":[8]}`}
+	p := &planner{WorldAt(t, messages.LevelWorkflowRetention), plans, []string{"8"}}
+	keepWorkflows(p.World, &messages.Retention{Age: 1})
+	p.run(Starts(p.Do(WorkflowOf(t, "first", outer, "1"))))
+	p.Later(Second)
+	p.Ticks()
+	p.broken = nil
+	if ran := p.run(rerunOf(p.World, "second", "first", outer, "1", &messages.Rerun{})); len(ran) != 1 {
+		t.Errorf("the rerun ran %v, want only the step that starts the loop", ran)
+	}
+	if f := p.Ended("second").Error; f.GetType() != "gone" || f.GetPath() != "0" {
+		t.Errorf("the rerun failed with %v, want gone at 0", f)
+	}
+	p.run(rerunOf(p.World, "third", "first", outer, "1", &messages.Rerun{From: []*messages.Place{{Part: 1}}}))
+	p.Is("third", messages.CallState_FINISHED)
+}

@@ -98,6 +98,10 @@ func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which
 		return
 	case ok:
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old.Seq, &messages.Rerun{Of: old.Id, From: b.Takes.From, Input: b.Takes.Input})
+	case b.Takes != nil && ctx.Partition.Level >= messages.LevelWorkflowRetention:
+		// Retention may have dropped the earlier member. Its ID still leads to the steps that it finished.
+		of := latestMade(ctx, pastSteps(ctx, home, b, ctx.Group))
+		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, 0, &messages.Rerun{Of: of.Bytes(), From: b.Takes.From, Input: b.Takes.Input})
 	}
 	start(ctx, rec, c.Arguments.Positional[1])
 }

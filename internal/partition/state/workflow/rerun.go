@@ -170,7 +170,8 @@ func Taken(parts []*messages.Part, r *messages.Rerun, failed uint32) (steps []ui
 	return steps
 }
 
-// Takes lets the workflow at a place take over from one that has ended.
+// Takes lets the workflow at a place take over from one that has ended. old is 0 if that one is
+// not stored.
 func Takes(tx kv.Tx, values Values, place, old uint64, r *messages.Rerun) {
 	s := Load(tx, place)
 	s.Rerun, s.Old = r, old
