@@ -35,7 +35,8 @@ func NewWorld(t testing.TB) *World {
 	return w
 }
 
-func (w *World) try(m proto.Message) messages.Result {
+// Try applies a command that may be refused.
+func (w *World) Try(m proto.Message) messages.Result {
 	w.T.Helper()
 	c, err := messages.NewCommand(m)
 	if err != nil {
@@ -60,7 +61,7 @@ func (w *World) try(m proto.Message) messages.Result {
 // Do applies a command that must not be refused.
 func (w *World) Do(m proto.Message) messages.Result {
 	w.T.Helper()
-	r := w.try(m)
+	r := w.Try(m)
 	if r.Reply.Error != nil {
 		w.T.Fatalf("%T: refused: %v", m, r.Reply.Error.Err())
 	}
@@ -70,7 +71,7 @@ func (w *World) Do(m proto.Message) messages.Result {
 // Refuse applies a command that must be refused with a kind and a reason.
 func (w *World) Refuse(kind messages.KindError, reason string, m proto.Message) *messages.ErrorInfo {
 	w.T.Helper()
-	r := w.try(m)
+	r := w.Try(m)
 	if e := r.Reply.Error; e == nil || e.Kind != messages.ErrorKind(kind) || !strings.Contains(e.Err().Error(), reason) {
 		w.T.Fatalf("%T: answered %v, want %v: …%s…", m, r.Reply, kind, reason)
 	}
