@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
+import sys
 import threading
 import time
 from collections import deque
@@ -15,6 +17,15 @@ _MAX_OWNERS = 10_000  # an interrupted attempt never collects its errors
 _LOG_INTERVAL = 1.0  # seconds between two log lines for one socket
 
 logger = logging.getLogger("elasticcode")
+
+
+def log(level: int, message: str, *args: object, exc_info: bool = False) -> None:
+    """Logs a line. A handler that raises or exits must not end a thread that unsent calls depend on."""
+    try:
+        logger.log(level, message, *args, exc_info=exc_info, stacklevel=2)
+    except (Exception, SystemExit) as error:
+        with contextlib.suppress(Exception):
+            print(f"elasticcode: {message % args} (a log handler raised {error!r})", file=sys.stderr)
 
 
 class Failures:
@@ -49,9 +60,9 @@ class Failures:
             self._logged.update(dict.fromkeys(due, now))
         for target, (calls, key, error) in due.items():
             if calls == 1:
-                logger.error("could not submit a call to %s (key %s): %s", target, key, error)
+                log(logging.ERROR, "could not submit a call to %s (key %s): %s", target, key, error)
             else:
-                logger.error("could not submit %d calls to %s (last key %s): %s", calls, target, key, error)
+                log(logging.ERROR, "could not submit %d calls to %s (last key %s): %s", calls, target, key, error)
 
     def take(self, owner: str, *, forget_others: bool = False) -> FlowError | None:
         """Returns an owner's first unread error, and marks it as read."""

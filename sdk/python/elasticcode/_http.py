@@ -6,6 +6,7 @@ http.client cannot read without blocking, and takes more CPU time than the rest 
 from __future__ import annotations
 
 import base64
+import encodings.idna  # noqa: F401 (else a background thread imports it, and a fork meanwhile would deadlock the child)
 import ipaddress
 import os
 import socket
@@ -76,18 +77,20 @@ def _head(start: str, headers: Mapping[str, str]) -> bytes:
 
 def _proxy_for(scheme: str, host: str, port: int) -> SplitResult | None:
     """Applies HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Like flowcli, it never sends loopback traffic to a proxy."""
-    if not (os.environ.get(f"{scheme}_proxy") or os.environ.get(f"{scheme.upper()}_PROXY")) or host == "localhost":
-        return None
-    import urllib.request  # slow to import
-
-    proxies = urllib.request.getproxies_environment()
-    url = proxies.get(scheme)
-    if not url or any(_excludes(rule.strip().lower(), host, port) for rule in ["127.0.0.0/8", "::1", *proxies.get("no", "").split(",")]):
+    url = _variable(f"{scheme}_proxy")
+    if not url or host == "localhost" or any(_excludes(rule.strip().lower(), host, port) for rule in ["127.0.0.0/8", "::1", *_variable("no_proxy").split(",")]):
         return None
     proxy = urlsplit(url if "://" in url else "http://" + url)
     if proxy.scheme != "http" or not proxy.hostname:
         raise Refused(f"{scheme.upper()}_PROXY must be an http:// URL; add {host} to NO_PROXY to connect directly")
     return proxy
+
+
+def _variable(name: str) -> str:
+    """Returns a proxy variable, preferring the name in lower case."""
+    if name == "http_proxy" and "REQUEST_METHOD" in os.environ:  # under CGI, a request's Proxy header sets HTTP_PROXY
+        return os.environ.get(name, "")
+    return os.environ.get(name, os.environ.get(name.upper(), ""))
 
 
 def _excludes(rule: str, host: str, port: int) -> bool:

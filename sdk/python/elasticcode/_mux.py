@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import os
 import queue
 import sys
@@ -17,12 +18,12 @@ from typing import Any, Callable
 
 from . import _client, _outbox, _process
 from ._client import Network, Request
-from ._failures import Failures, logger
+from ._failures import Failures, log
 from ._group import Group, Listener, notify
 from ._loop import Exchange, Limit, Loop, Outcome, start_thread
 from ._outbox import Lane, Outbox
 from ._waits import Waits
-from .errors import FlowError, Full
+from .errors import FlowError, Full, Refused
 
 _KEEPER_INTERVAL = 0.02  # seconds between the keeper's checks, and so the most by which it delays an exit
 _EXIT_NOTICE = 2.0  # seconds of waiting at exit before that is logged
@@ -58,6 +59,7 @@ class Mux:
         self._pipelines = False  # submit() may queue a call without further checks
         self._requests = Limit(_MAX_REQUESTS)
         self._callbacks: queue.SimpleQueue[Callable[[], object]] | None = None
+        self._unfinished = 0  # callbacks that are queued or running
 
     # The I/O thread
 
@@ -83,7 +85,7 @@ class Mux:
             loop.turn(timeout)
         except Exception:  # every waiter depends on this thread
             if not loop.closed:
-                logger.exception("unexpected error in the I/O thread")
+                log(logging.ERROR, "unexpected error in the I/O thread", exc_info=True)
                 time.sleep(0.1)
 
     def drive(self, timeout: float) -> None:
@@ -96,6 +98,8 @@ class Mux:
 
     def block(self, signal: Signal, timeout: float | None) -> bool:
         """Waits for a signal, and reports whether it came in time."""
+        if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
+            raise Refused("a log handler or finalizer cannot wait for a submitted call on the I/O thread; use enqueue()")
         if not self.threadless:
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
@@ -123,12 +127,20 @@ class Mux:
         with self.lock:
             if self._callbacks is None:
                 callbacks: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
-                if start_thread("callbacks", lambda: _serve(callbacks)):
+                if start_thread("callbacks", lambda: self._serve(callbacks)):
                     self._callbacks = callbacks
-        if self._callbacks is None:
-            _guarded(callback)
-        else:
-            self._callbacks.put(callback)
+            if self._callbacks is not None:
+                self._unfinished += 1
+                self._callbacks.put(callback)
+                self._keeping = self._keeping or start_thread("keeper", self._keep, daemon=False)
+                return
+        _guarded(callback)
+
+    def _serve(self, callbacks: queue.SimpleQueue[Callable[[], object]]) -> None:
+        while True:
+            _guarded(callbacks.get())
+            with self.lock:
+                self._unfinished -= 1
 
     # Sending
 
@@ -173,21 +185,21 @@ class Mux:
         return self._keeping
 
     def _keep(self) -> None:
-        """Runs on a non-daemon thread while calls are unsent, so that the process cannot exit before they are durable."""
+        """Runs on a non-daemon thread while calls are unsent or callbacks are unfinished, so that the process cannot exit early."""
         notice = None
         while not self._started().closed:
             time.sleep(_KEEPER_INTERVAL)
             ending = not threading.main_thread().is_alive()
             with self.lock:
                 self._pipelines &= not ending
-                if not self.outbox.lanes and (ending or not self.failures.repeats):
+                if not self.outbox.lanes and not self._unfinished and (ending or not self.failures.repeats):
                     self._keeping = self._pipelines = False
                     break
             self._started().wake()  # in case KeyboardInterrupt ended a submit() before its wake-up
             notice = notice or (time.monotonic() + _EXIT_NOTICE if ending else None)
-            if notice and time.monotonic() >= notice:
+            if notice and time.monotonic() >= notice and self.outbox.lanes:
                 notice = float("inf")
-                logger.warning("waiting for %d submitted calls to become durable before the process exits", self.outbox.calls)
+                log(logging.WARNING, "waiting for %d submitted calls to become durable before the process exits", self.outbox.calls)
         self.failures.log(everything=True)
 
     def request(self, request: Request, done: Callable[[Outcome], object]) -> Callable[[], None]:
@@ -276,16 +288,11 @@ class Mux:
             notify(listeners)
 
 
-def _serve(callbacks: queue.SimpleQueue[Callable[[], object]]) -> None:
-    while True:
-        _guarded(callbacks.get())
-
-
 def _guarded(callback: Callable[[], object]) -> None:
     try:
         callback()
     except BaseException:  # SystemExit would end the thread that all callbacks share
-        logger.exception("a callback of a Result raised an exception")
+        log(logging.ERROR, "a callback of a Result raised an exception", exc_info=True)
 
 
 _by_process: dict[int, Mux] = {}  # by pid, since servers written in C may fork without running Python's hooks

@@ -50,6 +50,40 @@ class Processes(WithFakeNode):
     def test_an_exit_handler_submits(self):
         self.check("f.submit(0); atexit.register(f.submit, 1)", [0, 1])
 
+    def test_exit_waits_for_the_callbacks_of_ended_calls(self):
+        program = """
+            def forward(result):
+                threading.main_thread().join()
+                f.submit(result.get() + 1)
+            result, ended = f.enqueue(0), _mux.Signal()
+            with _mux.current().lock: result.add_done_callback(forward), result._listen(ended)
+            ended.lock.acquire()  # notified after the callback is queued
+            atexit.register(os._exit, 0)
+        """
+        self.check(program, [0, 1])
+
+    def test_a_log_handler_cannot_end_or_block_the_io_thread(self):
+        program = """
+            import logging
+            handler = logging.Handler(logging.ERROR)
+            handler.emit = lambda record: %s
+            logging.getLogger().addHandler(handler)
+            with _mux.current().lock: first, _ = f.submit(0), Socket("g").submit("bad")
+            first.id, f.submit(1)
+        """
+        for action in ("sys.exit(1)", "1 / 0", "Socket('alert').submit(1).get()"):
+            self.node.calls.clear()
+            self.assertIn("could not submit a call to socket g", self.check(program % action, [0, 1]).stderr)
+
+    def test_background_threads_import_nothing(self):
+        """A child that is forked during an import would wait forever for the module's lock."""
+        program = """
+            os.environ["http_proxy"] = os.environ["FLOW_API"]
+            sys.addaudithook(lambda event, a: event == "import" and threading.current_thread() is not threading.main_thread() and print(a[0]))
+            f.submit(0), flush()
+        """
+        self.assertEqual(self.check(program, [0]).stdout, "")
+
     def test_a_busy_daemon_thread_does_not_keep_the_process_alive(self):
         self.check("threading.Thread(target=lambda: [Socket('g').submit(1) for _ in iter(int, 1)], daemon=True).start(); f.submit(0)", [0])
 
