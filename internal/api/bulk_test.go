@@ -102,7 +102,7 @@ func TestSendAndWaitLimitTheirItems(t *testing.T) {
 	}
 }
 
-func TestFullMailboxHoldsBackOnlyItsSocket(t *testing.T) {
+func TestFullMailboxDelaysOnlyItsSocket(t *testing.T) {
 	s := apitest.Serve(t)
 	s.Quickstart(0)
 	s.Create(&messages.Object{Name: "short", Kind: messages.Kind_KIND_QUEUE, Spec: &messages.Object_Queue{Queue: &messages.Queue{Qtype: "direct", MaxLength: 3}}})

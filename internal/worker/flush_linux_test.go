@@ -6,7 +6,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// rejectsSubmissions stands in for the package elasticcode after a call was not accepted.
+// rejectsSubmissions imitates the package elasticcode after a call was not accepted.
 const rejectsSubmissions = `
 import flow_runner
 def flush(): raise LookupError("not accepted")
@@ -15,7 +15,7 @@ async def returns(): return 1
 async def raises(): raise ValueError("own")
 `
 
-// pinsAnOldWheel stands in for a wheel that predates the hook.
+// pinsAnOldWheel imitates a wheel that predates the hook.
 const pinsAnOldWheel = `
 import sys, types
 sys.modules["elasticcode._batch"] = types.SimpleNamespace(sender=lambda: types.SimpleNamespace(drain=lambda: print("drained")))

@@ -73,7 +73,7 @@ async def aenqueue(request: dict[str, Any], data: str | None, timeout: float) ->
     if isinstance(network, Here):
         return _run_here(network, request, data)
     deadline, key, mux = time.monotonic() + timeout, request.get("key") or _client.new_key(), _mux.current()
-    # All coroutines share the thread, so one full socket must not hold back calls to the others.
+    # All coroutines share the thread, so one full socket must not delay calls to the others.
     for lane, group, index in mux.unsent(threading.get_ident(), socket=request.get("socket", "")):
         accepted = mux.future()
         try:

@@ -33,7 +33,7 @@ class Lane:
         self.network, self.socket = network, socket
         self.groups: deque[Group] = deque()
         self.last: dict[int | str, Group] = {}  # the newest group of each thread and of each owner
-        self.error: FlowError | None = None  # why the lane is held back
+        self.error: FlowError | None = None  # why the lane is paused
         self.failing_since = self.resume_at = self.pause = 0.0
 
 

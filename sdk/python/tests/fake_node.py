@@ -98,7 +98,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def serve(self) -> None:
         if self.server.legacy and self.method in ("Send", "Wait"):
-            self.respond(404, b'{"code": "unimplemented", "message": "there is no such method"}', {})
+            self.respond(404, b'{"code": "unimplemented", "message": "unknown method"}', {})
             return
         try:
             self.respond(200, json.dumps(self.apply()).encode(), {})
@@ -273,5 +273,5 @@ class WithFakeNode(unittest.TestCase):
 
 
 def one_request() -> Any:
-    """Holds back the I/O thread, so that all calls submitted in this context are sent together."""
+    """Pauses the I/O thread, so that all calls submitted in this context are sent together."""
     return _mux.current().lock

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import logging
+import os
 import socket
 import sys
 import threading
@@ -149,6 +150,17 @@ class ExactlyOnce(WithFakeNode):
         items = [item.get("run") or item["batch"] for item in self.node.bodies("Send")[0]["items"]]
         self.assertEqual([(item["data"], item.get("priority")) for item in items], [("[1]", None), (["[2]", "[3]"], 5), ("[4]", None), ("[4]", None)])
         self.assertEqual(self.node.arguments(), [1, 2, 3, 4])
+
+    def test_every_way_sends_the_run_the_parent_and_the_trace(self):
+        with mock.patch.dict(os.environ, FLOW_TRACKING="run", FLOW_CALL="parent", TRACEPARENT="trace"):
+            for self.node.legacy in (False, True):
+                for send in WAYS.values():
+                    send(self.node.legacy)
+        for path, headers, body in self.node.requests:
+            if path.endswith(("Send", "Run", "Submit", "SubmitBatch")):
+                for item in body.get("items") or [{"run": body, "parent": headers["Flow-Parent"]}]:
+                    call = item.get("run") or item["batch"]
+                    self.assertEqual((call["tracking"], item["parent"], call["traceparent"]), ("run", "parent", "trace"))
 
     def test_batches_and_requests_stay_within_their_limits(self):
         with one_request():
@@ -300,13 +312,16 @@ class Submit(WithFakeNode):
             f.submit(1)
             self.assertRaisesRegex(Full, "not accepted within", flush)
             self.node.always["Send"] = after_applying(status(502))
-            error = g.submit(2).exception(WAIT)
+            with one_request():
+                single, batched, _ = g.submit(2), Socket("h").submit(3), Socket("h").submit(4)
+            error = single.exception(WAIT)
+            self.assertEqual(batched.exception(WAIT).key, "")  # the batch's key is not that of a call
         self.assertIsInstance(error, Unreachable)
-        self.assertEqual(len(lines), 2)
+        self.assertEqual(len(lines), 3)
         g.options(key=error.key).enqueue(2)
         self.assertEqual(self.node.arguments("g"), [2])
 
-    def test_a_full_mailbox_holds_back_only_its_socket(self):
+    def test_a_full_mailbox_delays_only_its_socket(self):
         for self.node.legacy in (False, True):
             self.node.calls.clear()
             self.node.capacity["f"] = 1
@@ -322,6 +337,7 @@ class Submit(WithFakeNode):
             with one_request():
                 f.submit(1), f.submit(2), f.submit(3)
             self.node.until(lambda: self.node.arguments() == [1, 2])
+            self.assertRaisesRegex((Full, Unreachable), "earlier calls", g.options(enqueue_timeout=0.05).enqueue, 4)
             self.node.capacity.clear()
             flush()
         self.assertEqual(self.node.arguments(), [1, 2, 3])
