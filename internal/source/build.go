@@ -110,7 +110,7 @@ func (b *builder) installRequirements(ctx context.Context) error {
 			continue
 		}
 		file := filepath.Join(b.scratch, list.name)
-		if err := os.WriteFile(file, []byte(list.text+"\n"), 0o600); err != nil {
+		if err := writeIn(b.scratch, list.name, list.text+"\n"); err != nil {
 			return err
 		}
 		argv = append(argv, list.flag, file)
@@ -133,6 +133,9 @@ func (b *builder) besideRequirements() (string, error) {
 		return b.checkout.dir, nil
 	}
 	dir := filepath.Join(b.scratch, "folders")
+	if err := os.RemoveAll(dir); err != nil { // an earlier step can leave a link there
+		return "", err
+	}
 	if err := copyFiles(b.checkout.dir, dir); err != nil {
 		return "", fmt.Errorf("copy the folders that requirements name: %w", err)
 	}

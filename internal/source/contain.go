@@ -159,7 +159,7 @@ func (s *Source) installContained(ctx context.Context, n needs, c checkout, e *m
 		remove()
 		return "", buildFailure(c, err)
 	}
-	if err := errors.Join(apart.end(), syncTree(dir), os.WriteFile(filepath.Join(dir, ready), nil, 0o600)); err != nil {
+	if err := errors.Join(apart.end(), syncTree(dir), writeIn(dir, ready, "")); err != nil {
 		return "", buildFailure(c, err)
 	}
 	return dir, s.use(dir)

@@ -153,12 +153,10 @@ func (e *environment) publish() error {
 	if err != nil {
 		return err
 	}
-	f, err := os.Create(filepath.Join(e.dir, ready))
-	if err != nil {
+	if err := writeIn(e.dir, ready, string(b)); err != nil {
 		return fmt.Errorf("publish environment: %w", err)
 	}
-	_, err = f.Write(b)
-	return errors.Join(err, f.Sync(), f.Close())
+	return nil
 }
 
 func (e environment) interpreter() string { return filepath.Join(e.dir, "bin", "python") }

@@ -34,6 +34,21 @@ func (b *builder) settle() error {
 	if err != nil || len(files) == 0 {
 		return err
 	}
+	// The build and the repository can both have links, which the node must not follow out of them.
+	installed, err := os.OpenRoot(b.dir)
+	if err != nil {
+		return err
+	}
+	defer installed.Close()
+	sources, err := os.OpenRoot(b.checkout.dir)
+	if err != nil {
+		return err
+	}
+	defer sources.Close()
+	within, err := filepath.Rel(b.dir, site)
+	if err != nil {
+		return err
+	}
 	for _, file := range files {
 		if top, _, _ := strings.Cut(file, "/"); !slices.Contains(b.packages, strings.TrimSuffix(top, ".py")) {
 			b.packages = append(b.packages, strings.TrimSuffix(top, ".py"))
@@ -42,14 +57,14 @@ func (b *builder) settle() error {
 	for _, root := range roots {
 		from := filepath.Join(b.checkout.dir, filepath.FromSlash(b.needs.Package), root)
 		if !slices.ContainsFunc(files, func(file string) bool { return !sameFile(filepath.Join(from, file), filepath.Join(site, file)) }) {
-			return linkCheckout(site, from, files)
+			return linkCheckout(installed, within, from, files)
 		}
 	}
 	for _, name := range b.packages {
 		for _, root := range roots {
-			from := filepath.Join(b.checkout.dir, filepath.FromSlash(b.needs.Package), root, name)
-			if info, err := os.Stat(from); err == nil && info.IsDir() {
-				if err := copyMissing(from, filepath.Join(site, name)); err != nil {
+			from := path.Join(b.needs.Package, root, name)
+			if info, err := sources.Stat(from); err == nil && info.IsDir() {
+				if err := copyMissing(sources, from, installed, filepath.Join(within, name)); err != nil {
 					return err
 				}
 				break
@@ -115,19 +130,19 @@ func cameFrom(origin []byte, dir string) bool {
 }
 
 // linkCheckout lets Python find in the checkout what it has just as it was installed.
-func linkCheckout(site, from string, files []string) error {
+func linkCheckout(installed *os.Root, site, from string, files []string) error {
 	for _, file := range files {
-		if err := os.Remove(filepath.Join(site, file)); err != nil {
+		if err := installed.Remove(filepath.Join(site, file)); err != nil {
 			return err
 		}
 		for folder := path.Dir(file); folder != "."; folder = path.Dir(folder) {
-			_ = os.RemoveAll(filepath.Join(site, folder, "__pycache__"))
-			if os.Remove(filepath.Join(site, folder)) != nil {
+			_ = installed.RemoveAll(filepath.Join(site, folder, "__pycache__"))
+			if installed.Remove(filepath.Join(site, folder)) != nil {
 				break // something else is there
 			}
 		}
 	}
-	return os.WriteFile(filepath.Join(site, checkoutLink), []byte(from+"\n"), 0o600)
+	return installed.WriteFile(filepath.Join(site, checkoutLink), []byte(from+"\n"), 0o600)
 }
 
 // sameFile says whether two files have the same bytes.
@@ -156,8 +171,8 @@ func sameFile(a, b string) bool {
 }
 
 // copyMissing copies the files of a folder that another one lacks.
-func copyMissing(from, to string) error {
-	return filepath.WalkDir(from, func(file string, e fs.DirEntry, err error) error {
+func copyMissing(sources *os.Root, from string, installed *os.Root, to string) error {
+	return fs.WalkDir(sources.FS(), from, func(file string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -170,15 +185,29 @@ func copyMissing(from, to string) error {
 			if e.Name() == "__pycache__" {
 				return fs.SkipDir
 			}
-			return os.MkdirAll(target, 0o700)
+			return installed.MkdirAll(target, 0o700)
 		}
-		if _, err := os.Lstat(target); err == nil {
+		if _, err := installed.Lstat(target); err == nil {
 			return nil
 		}
-		info, err := os.Stat(file) // what a link leads to
-		if err != nil || !info.Mode().IsRegular() {
+		info, err := sources.Stat(file) // what a link leads to
+		if err != nil {
+			// A link out of the checkout stays a link, which workers follow with their own permissions.
+			return installed.Symlink(filepath.Join(sources.Name(), file), target)
+		}
+		if !info.Mode().IsRegular() {
 			return nil
 		}
-		return copyFile(file, target, info.Mode().Perm())
+		r, err := sources.Open(file)
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		w, err := installed.OpenFile(target, os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(w, r)
+		return errors.Join(err, w.Close())
 	})
 }

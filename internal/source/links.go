@@ -1,7 +1,9 @@
 package source
 
 import (
+	"errors"
 	"io"
+	"os"
 	"path"
 	"strings"
 
@@ -18,9 +20,21 @@ const maxLinks = 40
 // links of files and of folders. A link that leads out of it is refused.
 func follow(tree *object.Tree, file string) (string, error) {
 	there, left, links := "", strings.Split(path.Clean(file), "/"), 0
+	var link, target string // the latest
+	outside := func() error {
+		return messages.Errorf(messages.Invalid, "find module", file, "%s is a link to %s, which is not in the repository", link, target)
+	}
 	for len(left) > 0 {
+		// Each .. applies to the folder that the links before it lead to, as in a file system.
 		next := path.Join(there, left[0])
 		left = left[1:]
+		if next == ".." {
+			return "", outside()
+		}
+		if next == "." || next == "" {
+			there = ""
+			continue
+		}
 		e, err := tree.FindEntry(next)
 		if err != nil {
 			return "", err
@@ -29,15 +43,14 @@ func follow(tree *object.Tree, file string) (string, error) {
 			there = next
 			continue
 		}
-		target, err := linkTarget(tree, next)
-		if err != nil {
+		link = next
+		if target, err = linkTarget(tree, link); err != nil {
 			return "", err
 		}
-		to := path.Join(path.Dir(next), target)
-		if links++; path.IsAbs(target) || to == ".." || strings.HasPrefix(to, "../") || links > maxLinks {
-			return "", messages.Errorf(messages.Invalid, "find module", file, "%s is a link to %s, which is not in the repository", next, target)
+		if links++; path.IsAbs(target) || links > maxLinks {
+			return "", outside()
 		}
-		there, left = "", append(strings.Split(to, "/"), left...)
+		left = append(strings.Split(target, "/"), left...)
 	}
 	return there, nil
 }
@@ -54,4 +67,19 @@ func linkTarget(tree *object.Tree, link string) (string, error) {
 	defer r.Close()
 	target, err := io.ReadAll(io.LimitReader(r, 4096))
 	return string(target), err
+}
+
+// writeIn durably writes a file in a directory that a build can change. It follows no link out of it.
+func writeIn(dir, name, text string) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Sync(), f.Close())
 }

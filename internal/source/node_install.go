@@ -226,8 +226,7 @@ func (n nodeInstall) copyCheckout(ctx context.Context, b *nodeBuild) error {
 	if err != nil || n.checkout.mirror == "" {
 		return err
 	}
-	history := filepath.Join(b.dir, ".git")
-	if err := errors.Join(os.RemoveAll(history), borrowHistory(n.checkout.mirror, history, n.checkout.commit)); err != nil {
+	if err := borrowHistory(n.checkout.mirror, filepath.Join(b.dir, ".git"), n.checkout.commit); err != nil {
 		return fmt.Errorf("copy the history: %w", err)
 	}
 	return b.run(ctx, ".", "git", "reset", "--quiet", "--mixed")

@@ -61,11 +61,10 @@ func (b *builder) pipInstall(ctx context.Context, flags ...string) error {
 	}
 	argv := slices.Concat(b.install, flags)
 	if b.needs.Local != "" { // in the same command, so that a version conflict is an error and not a download
-		list := filepath.Join(b.scratch, "local.txt")
-		if err := os.WriteFile(list, []byte(b.needs.Local+"\n"), 0o600); err != nil {
+		if err := writeIn(b.scratch, "local.txt", b.needs.Local+"\n"); err != nil {
 			return err
 		}
-		argv = append(argv, "-r", list)
+		argv = append(argv, "-r", filepath.Join(b.scratch, "local.txt"))
 	}
 	return b.runWith(ctx, env, dir, append(argv, ".")...)
 }
@@ -103,6 +102,9 @@ func (b *builder) addHistory(ctx context.Context, dir string) {
 func borrowHistory(mirror, to, commit string) error {
 	config, err := os.ReadFile(filepath.Join(mirror, "config"))
 	if err != nil {
+		return err
+	}
+	if err := os.RemoveAll(to); err != nil { // a commit can have a link of that name
 		return err
 	}
 	err = errors.Join(os.MkdirAll(filepath.Join(to, "objects", "info"), 0o700), copyFiles(filepath.Join(mirror, "refs"), filepath.Join(to, "refs")))
@@ -225,7 +227,7 @@ func (b *builder) runFromCheckout(ctx context.Context, why error) error {
 		return err
 	}
 	script, answer := filepath.Join(b.scratch, "declared.py"), filepath.Join(b.scratch, "declared.json")
-	if err := os.WriteFile(script, []byte(declaredScript), 0o600); err != nil {
+	if err := writeIn(b.scratch, filepath.Base(script), declaredScript); err != nil {
 		return err
 	}
 	if err := b.runIn(ctx, dir, b.interpreter(), script, answer); err != nil {
@@ -245,7 +247,7 @@ func (b *builder) runFromCheckout(ctx context.Context, why error) error {
 	}
 	if requires = append(requires, d.Requires...); len(requires) > 0 {
 		list := filepath.Join(b.scratch, "declared.txt")
-		if err := os.WriteFile(list, []byte(strings.Join(requires, "\n")+"\n"), 0o600); err != nil {
+		if err := writeIn(b.scratch, filepath.Base(list), strings.Join(requires, "\n")+"\n"); err != nil {
 			return err
 		}
 		return b.runIn(ctx, dir, append(append([]string{}, b.install...), "-r", list)...)
