@@ -98,3 +98,13 @@ func TestSettleCopiesFilesThatTheInstallLeftOut(t *testing.T) {
 		}
 	}
 }
+
+// A syntax error quotes the file, so it must not be one of the node's.
+func TestPyprojectBehindALinkStaysInTheCheckout(t *testing.T) {
+	dir := t.TempDir()
+	plant(t, dir, map[string]string{"key": "c2VjcmV0IGtleQ==\n", "checkout/" + pyprojectFile: "-> ../key"})
+	_, err := readProject(checkout{dir: filepath.Join(dir, "checkout"), module: module{file: "m.py"}})
+	if err == nil || strings.Contains(err.Error(), "c2VjcmV0") {
+		t.Errorf("got %v, want an error without the file's text", err)
+	}
+}

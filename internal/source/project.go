@@ -214,7 +214,7 @@ func (b *builder) runFromCheckout(ctx context.Context, why error) error {
 	if err != nil {
 		return err
 	}
-	project, err := readPyproject(dir)
+	project, err := readPyproject(b.checkout.dir, b.needs.Package)
 	if err != nil {
 		return err
 	}

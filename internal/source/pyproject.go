@@ -91,7 +91,7 @@ func readProject(c checkout) (project, error) {
 		folders = append(folders, folder)
 	}
 	for _, folder := range folders {
-		p, err := readPyproject(filepath.Join(c.dir, filepath.FromSlash(folder)))
+		p, err := readPyproject(c.dir, folder)
 		if err != nil {
 			return project{}, err
 		}
@@ -113,9 +113,14 @@ func readProject(c checkout) (project, error) {
 	return project{}, nil
 }
 
-// readPyproject reads a folder's pyproject.toml; nil: there is none.
-func readPyproject(dir string) (*pyproject, error) {
-	text, err := os.ReadFile(filepath.Join(dir, pyprojectFile))
+// readPyproject reads the pyproject.toml in a folder of the checkout dir. It returns nil if there is none.
+func readPyproject(dir, folder string) (*pyproject, error) {
+	root, err := os.OpenRoot(dir) // links cannot lead out of the checkout
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	text, err := root.ReadFile(filepath.Join(filepath.FromSlash(folder), pyprojectFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

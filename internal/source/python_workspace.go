@@ -50,7 +50,7 @@ func workspaceOf(dir, start string) pythonWorkspace {
 
 // read returns the pyproject.toml in a folder, or nil. The installer reports a broken one.
 func (w pythonWorkspace) read(folder string) *pyproject {
-	p, _ := readPyproject(filepath.Join(w.dir, filepath.FromSlash(folder)))
+	p, _ := readPyproject(w.dir, folder)
 	return p
 }
 
