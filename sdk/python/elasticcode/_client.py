@@ -175,15 +175,24 @@ class Request:
 
     wait is how long the node may wait before it responds. Failures are retried for retry_for seconds, but every address
     is tried at least once. With a deadline, on the monotonic clock, the request ends by then. parent is the id of the
-    call whose function sends the request.
+    call whose function sends the request. trace is lines for the request's head.
     """
 
     def __init__(
-        self, network: Network, method: str, fields: Mapping[str, Any], *, wait: float = 0.0, retry_for: float = RETRY_TIMEOUT, deadline: float | None = None, parent: str = ""
+        self,
+        network: Network,
+        method: str,
+        fields: Mapping[str, Any],
+        *,
+        wait: float = 0.0,
+        retry_for: float = RETRY_TIMEOUT,
+        deadline: float | None = None,
+        parent: str = "",
+        trace: bytes = b"",
     ) -> None:
         self.network, self.method, self.deadline = network, method, deadline
         self.uncertain = False  # an earlier attempt may have taken effect
-        self._fields, self._wait, self._retry_for, self._parent = fields, wait, retry_for, parent
+        self._fields, self._wait, self._retry_for, self._parent, self._trace = fields, wait, retry_for, parent, trace
         self._body = _encode(fields).encode("utf-8", "surrogatepass")
         self._index = network._preferred
         self.endpoint, self._path = network._endpoint(self._index), "/flow.v1." + method
@@ -195,7 +204,7 @@ class Request:
 
     def payload(self) -> bytes:
         parent = b"Flow-Parent: %s\r\n" % "".join(self._parent.split()).encode() if self._parent else b""
-        return b"%s%sContent-Length: %d\r\n\r\n%s" % (self.endpoint.head(self._path), parent, len(self._body), self._body)
+        return b"%s%s%sContent-Length: %d\r\n\r\n%s" % (self.endpoint.head(self._path), parent, self._trace, len(self._body), self._body)
 
     def timeout(self) -> float:
         """Returns the seconds for which the current attempt may be silent."""

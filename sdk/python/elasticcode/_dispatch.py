@@ -15,11 +15,12 @@ from . import _client, _mux
 from ._client import Here, Network, Request
 from ._group import Group
 from ._loop import Outcome
-from ._outbox import Lane, fields_of, size_of
+from ._outbox import Lane, fields_of, size_of, trace_of
 from .errors import FlowError, Full, Unreachable
 from .result import Result
 
 ENQUEUE_TIMEOUT = 5.0  # seconds
+_MAX_TRACE_HEADERS = 4096  # bytes; a proxy may reject longer headers, and with them the call
 
 
 def submit(request: dict[str, Any], data: str | None, *, force: bool = False) -> Result[Any]:
@@ -60,7 +61,7 @@ def _enqueue(network: Network, request: Mapping[str, Any], data: str | None, par
     for lane, group, index in mux.unsent(threading.get_ident()):
         if not mux.wait_accepted(group, index, deadline - time.monotonic()):
             raise _held_back(lane, key)
-    response = Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent).run()
+    response = Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent, trace=trace_of(request)).run()
     return Result(response["id"], network=network)
 
 
@@ -92,7 +93,7 @@ async def aenqueue(request: dict[str, Any], data: str | None, timeout: float) ->
         with contextlib.suppress(RuntimeError):  # the loop is closed
             future.get_loop().call_soon_threadsafe(resolve, outcome)
 
-    cancel = mux.request(Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent), done)
+    cancel = mux.request(Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent, trace=trace_of(request)), done)
     try:
         outcome = await future
     except BaseException:
@@ -115,7 +116,7 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
     fields = fields_of(request, request.get("key") or _client.new_key(), data)
     fields["timeout"] = int(wait * 1000)
     with _client.lent_cpu(blocks=True):
-        call = Request(network, "Tasks/Run", fields, wait=wait, parent=parent).run()
+        call = Request(network, "Tasks/Run", fields, wait=wait, parent=parent, trace=trace_of(request)).run()
     return _result_of(network, call)
 
 
@@ -153,17 +154,21 @@ def _add_context(request: dict[str, Any]) -> tuple[str, str]:
         owner = _mux.owner()
         if "tracking" not in request:
             request["tracking"], parent = run, os.environ.get("FLOW_CALL", "")
-    if trace := _traceparent():
+    trace, state = _trace_context()
+    if trace:
         request["traceparent"] = trace
+        if state and len(text := trace + state) <= _MAX_TRACE_HEADERS and text.isascii() and text.isprintable():
+            request["tracestate"] = state
     return parent, owner
 
 
-def _traceparent() -> str:
-    """Returns OpenTelemetry's current trace if the program has loaded it, or else that of the running call."""
+def _trace_context() -> tuple[str, str]:
+    """Returns the traceparent and tracestate of OpenTelemetry if the program has loaded it, or else of the running call."""
     propagate = sys.modules.get("opentelemetry.propagate")
     if propagate is not None:
         carrier: dict[str, str] = {}
         propagate.inject(carrier)
         if "traceparent" in carrier:
-            return carrier["traceparent"]
-    return os.environ.get("TRACEPARENT", "")
+            return carrier["traceparent"], carrier.get("tracestate", "")
+    trace = os.environ.get("TRACEPARENT", "")
+    return trace, trace and os.environ.get("TRACESTATE", "")

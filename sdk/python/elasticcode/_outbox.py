@@ -127,7 +127,7 @@ class Outbox:
                 continue
             for group in islice(lane.groups, 1 if lane.error else _MAX_LANE_ITEMS):
                 size += group.size
-                if items and (len(items) == limit or size > _MAX_REQUEST_BYTES or group.solo or items[0][1].solo):
+                if items and (len(items) == limit or size > _MAX_REQUEST_BYTES or not _may_share_request(items[0][1], group)):
                     return items
                 group.seal()
                 items.append((lane, group))
@@ -257,21 +257,33 @@ def fields_of(request: Mapping[str, Any], key: str, data: str | list[str] | None
     """Returns a RunRequest, or a SubmitBatchRequest for a list of data."""
     fields = {**request, "id": key}
     fields.pop("key", None)
+    fields.pop("tracestate", None)
     if data is not None:
         fields["data"] = data
     return fields
 
 
+def trace_of(request: Mapping[str, Any]) -> bytes:
+    """Returns the header lines for a request's tracestate, which a node accepts only with a traceparent header."""
+    return f"Traceparent: {request['traceparent']}\r\nTracestate: {request['tracestate']}\r\n".encode() if "tracestate" in request else b""
+
+
+def _may_share_request(first: Group, second: Group) -> bool:
+    """Reports whether two groups can be in one Tasks/Send, whose headers apply to all its items."""
+    return not first.solo and not second.solo and trace_of(first.request) == trace_of(second.request)
+
+
 def _request(network: Network, groups: list[Group]) -> Request:
     wait = _SEND_TIMEOUT + sum(group.size for group in groups) / (1 << 20)
+    trace = trace_of(groups[0].request)
     items: list[dict[str, Any]] = []
     for group in groups:
         fields = fields_of(group.request, group.key, group.data if group.count > 1 else group.data[0] if group.data else None)
         if len(groups) == 1 and _client.is_legacy(network):
             method = "Tasks/SubmitBatch" if group.count > 1 else "Tasks/Submit"
-            return Request(network, method, {**fields, "timeout": int(wait * 1000)}, wait=wait, retry_for=0, parent=group.parent)
+            return Request(network, method, {**fields, "timeout": int(wait * 1000)}, wait=wait, retry_for=0, parent=group.parent, trace=trace)
         items.append({"batch" if group.count > 1 else "run": fields, "parent": group.parent})
-    return Request(network, "Tasks/Send", {"items": items, "timeout": int(wait * 1000)}, wait=wait, retry_for=0)
+    return Request(network, "Tasks/Send", {"items": items, "timeout": int(wait * 1000)}, wait=wait, retry_for=0, trace=trace)
 
 
 def _results(request: Request, response: Mapping[str, Any], count: int) -> list[str | FlowError | None]:

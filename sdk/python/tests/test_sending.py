@@ -162,6 +162,25 @@ class ExactlyOnce(WithFakeNode):
                     call = item.get("run") or item["batch"]
                     self.assertEqual((call["tracking"], item["parent"], call["traceparent"]), ("run", "parent", "trace"))
 
+    def test_every_way_sends_the_tracestate_as_a_header(self):
+        for self.node.legacy in (False, True):
+            for way, send in WAYS.items():
+                self.node.requests.clear()
+                with mock.patch.dict(os.environ, TRACEPARENT="00-a", TRACESTATE="v=1"):
+                    send(way)
+                _, headers, body = next(request for request in reversed(self.node.requests) if "traceparent" in str(request[2]))
+                self.assertEqual((headers["Traceparent"], headers["Tracestate"], "tracestate" in str(body)), ("00-a", "v=1", False), way)
+
+    def test_a_tracestate_reaches_no_other_call(self):
+        traces = [("00-a", "v=1"), ("", ""), ("00-a", "v=2"), ("00-a", "v=3\r\nOther: 1")]
+        with one_request():
+            for trace, state in traces:
+                with mock.patch.dict(os.environ, TRACEPARENT=trace, TRACESTATE=state):
+                    f.submit(1)
+        flush()
+        sent = [(headers.get("Traceparent"), headers.get("Tracestate")) for path, headers, body in self.node.requests for _ in body["items"]]
+        self.assertEqual(sent, [("00-a", "v=1"), (None, None), ("00-a", "v=2"), (None, None)])
+
     def test_batches_and_requests_stay_within_their_limits(self):
         with one_request():
             results = [f.submit(n) for n in range(5000)] + [g.submit("x" * 200_000) for _ in range(5)]
