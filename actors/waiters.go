@@ -2,6 +2,7 @@ package actors
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -88,7 +89,7 @@ func (w *waiters) forget(id messages.CallID, one listener) {
 			delete(w.byCall, id)
 			return
 		}
-		w.byCall[id] = append(all[:i:i], all[i+1:]...)
+		w.byCall[id] = slices.Delete(all, i, i+1)
 		return
 	}
 }
