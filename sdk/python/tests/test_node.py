@@ -25,7 +25,7 @@ sys.path[:0] = [str(ROOT / "sdk/python"), str(Path(__file__).parent)]
 from fake_node import FakeNode, one_request, status  # noqa: E402
 from test_local import plain  # noqa: E402
 
-from elasticcode import Cancelled, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, _client, connect, event, flush, parallel, pipeline, testing  # noqa: E402
+from elasticcode import Cancelled, Full, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, Unreachable, _client, connect, event, flush, parallel, pipeline, testing  # noqa: E402
 from pyfi.client import api  # noqa: E402
 from pyfi.client.decorators import ProcessorBase, plug, processor, socket  # noqa: E402
 
@@ -253,6 +253,22 @@ class Node(unittest.TestCase):
                 results = [sample("emit_one").submit(*arguments) for arguments in ([1], [1, 2, 3], [3])]
             self.assertRaisesRegex(ValueError, "wrong arguments", flush)
         self.assertEqual((results[0].get(60), results[2].get(60)), (1, 3))
+
+    def test_a_small_mailbox_rejects_enqueue_and_delays_submit(self):
+        flowcli("add", "queue", "-n", "short", "--max-length", "5")
+        flowcli("add", "processor", "-n", "pausing", "-g", self.repository, "-m", "pyfi.processors.sample")
+        flowcli("add", "socket", "-n", "small", "-pn", "pausing", "-q", "short", "-t", "emit_one")
+        flowcli("proc", "pause", "-n", "pausing")
+        small = Socket("small").options(enqueue_timeout=60)
+        results = [small.enqueue(n) for n in range(5)]
+        with self.assertLogs("elasticcode"), mock.patch.object(_client, "RETRY_TIMEOUT", 0):
+            self.assertIsInstance(small.submit(5).exception(60), Full)
+        with self.assertRaises((Full, Unreachable)):  # a busy node may not respond in time
+            small.options(enqueue_timeout=0.5).enqueue(5)
+        with one_request():
+            results += [small.submit(n) for n in range(5, 20)]  # more than the mailbox ever holds
+        flowcli("proc", "resume", "-n", "pausing")
+        self.assertEqual([result.get(60) for result in results], list(range(20)))
 
     def test_a_lost_response_results_in_one_call(self):
         proxy, node, lost = FakeNode(), self.network, set()
