@@ -364,7 +364,11 @@ _CODES = (
     "failed_precondition", "aborted", "out_of_range", "unimplemented", "internal", "unavailable", "data_loss", "unauthenticated",
 )  # fmt: skip
 _KINDS = {"GONE": Gone, "NOT_FOUND": NotFound, "EXHAUSTED": Full, "DEADLINE": Timeout, "DENIED": Denied, "INTERNAL": FlowError}
-_IN_PYTHON = {"--path of flowcli, path of the API": 'path="…"', "--from of flowcli, from of the API": 'rerun("PATH")'}  # in hints
+_IN_PYTHON = {  # parts of hints
+    "--path of flowcli, path of the API": 'path="…"',
+    "--from of flowcli, from of the API": 'rerun("PATH")',
+    "--wait-for-room of flowcli, wait_full of the API": "options(enqueue_timeout=…).enqueue(…)",
+}
 
 
 def refusal(answer: Mapping[str, Any]) -> FlowError:
