@@ -293,7 +293,10 @@ class Node(unittest.TestCase):
             self.addCleanup(connect(proxy.url).close)
             try:
                 results = [once.enqueue(1), asyncio.run(once.aenqueue(1)), once.submit(1), tree.enqueue(1), tree.submit(1)]
-                self.assertEqual([once(1), *(result.get(60) for result in results), *once.stream([1, 1])], [1] * 8)
+                flush()
+                with one_request():
+                    results += [once.submit(1), once.submit(1)]
+                self.assertEqual([once(1), *(result.get(60) for result in results)], [1] * 8)
                 for failed in (once.enqueue(0), tree.enqueue(0)):
                     failed.exception(60)
                     self.assertIsInstance(failed.rerun().exception(60), ZeroDivisionError)

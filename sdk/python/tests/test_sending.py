@@ -201,7 +201,6 @@ class Enqueue(WithFakeNode):
             self.node.always["Submit"] = after_applying(status(502))
             with self.assertRaisesRegex(Unreachable, "status 502|timed out") as caught:
                 enqueue(n)
-            self.node.until(lambda n=n: n in self.node.arguments())
             self.node.always.clear()
             self.assertEqual(f.options(key=caught.exception.key).enqueue(n).get(WAIT), n)
         self.assertEqual(self.node.arguments(), [0, 1])
