@@ -66,7 +66,7 @@ class Endpoint:
     """One address, with its credentials and idle connections. Any thread may use it."""
 
     def __init__(self, url: str, headers: Mapping[str, str], context: ssl.SSLContext | None = None, max_idle: int = _MAX_IDLE) -> None:
-        # A worker inherits the proxy variables, but its token must only go to its own node.
+        # A worker's token must never pass through a proxy.
         own_node = "flow_runner" in sys.modules and os.environ.get("FLOW_API", "").rpartition("/")[2] == url.rpartition("/")[2]
         self.route, self.headers = Route(url, direct=own_node), headers
         self.context = (context or _credentials.trust(url)) if self.route.tls else None

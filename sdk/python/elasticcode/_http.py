@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import base64
 import encodings.idna  # noqa: F401 (else a background thread imports it, and a fork meanwhile would deadlock the child)
-import ipaddress
 import os
 import socket
 import ssl
@@ -21,13 +20,13 @@ _MAX_HEAD = 64 << 10
 
 
 class Route:
-    """The way to a base URL: direct, or through the proxy that the environment names."""
+    """The way to a base URL: direct, or through the proxy that FLOW_PROXY names."""
 
     def __init__(self, url: str, *, direct: bool = False) -> None:
         parts = urlsplit(url)
         self.url, self.tls, self.host = url, parts.scheme == "https", parts.hostname or ""
         self.port = parts.port or (443 if self.tls else 80)
-        self.proxy = None if direct else _proxy_for(parts.scheme, self.host, self.port)
+        self.proxy = None if direct else _proxy()
         self._authority = parts.netloc.rpartition("@")[2]
         self._target = parts.path + ("?" + parts.query if parts.query else "")
         if self.proxy and not self.tls:
@@ -75,31 +74,19 @@ def _head(start: str, headers: Mapping[str, str]) -> bytes:
     return "\r\n".join([*lines, ""]).encode("utf-8", "replace")
 
 
-def _proxy_for(scheme: str, host: str, port: int) -> SplitResult | None:
-    """Applies HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Like flowcli, it never sends loopback traffic to a proxy."""
-    url = _variable(f"{scheme}_proxy")
-    if not url or host == "localhost" or any(_excludes(rule.strip().lower(), host, port) for rule in ["127.0.0.0/8", "::1", *_variable("no_proxy").split(",")]):
+def _proxy() -> SplitResult | None:
+    """Returns the forward proxy that FLOW_PROXY names.
+
+    HTTP_PROXY and HTTPS_PROXY are ignored. They are usually set for the internet, and existing programs rely on
+    reaching their nodes directly.
+    """
+    url = os.environ.get("FLOW_PROXY")
+    if not url:
         return None
     proxy = urlsplit(url if "://" in url else "http://" + url)
     if proxy.scheme != "http" or not proxy.hostname:
-        raise Refused(f"{scheme.upper()}_PROXY must be an http:// URL; add {host} to NO_PROXY to connect directly")
+        raise Refused("FLOW_PROXY must be an http:// URL")
     return proxy
-
-
-def _variable(name: str) -> str:
-    """Returns a proxy variable, preferring the name in lower case."""
-    if name == "http_proxy" and "REQUEST_METHOD" in os.environ:  # under CGI, a request's Proxy header sets HTTP_PROXY
-        return os.environ.get(name, "")
-    return os.environ.get(name, os.environ.get(name.upper(), ""))
-
-
-def _excludes(rule: str, host: str, port: int) -> bool:
-    """Reports whether an entry of NO_PROXY matches: *, an IP range, or a domain with an optional port."""
-    try:
-        return ipaddress.ip_address(host) in ipaddress.ip_network(rule, strict=False)
-    except ValueError:
-        domain = rule.removesuffix(f":{port}").lstrip("*.").strip("[]")
-        return rule == "*" or bool(domain) and (host == domain or host.endswith("." + domain))
 
 
 class Response:

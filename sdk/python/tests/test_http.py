@@ -93,30 +93,21 @@ class Redirects(WithFakeNode):
 
 
 class Proxies(WithFakeNode):
-    def test_which_addresses_use_a_proxy(self):
-        for url, no_proxy, want in (
-            ("http://flow.test:7460", "", "plain.test"),
-            ("https://flow.test", "other.test,low.test,flow.test:80", "secure.test"),
-            ("http://a.flow.test:7460", "other.test, .flow.test", None),
-            ("http://flow.test:7460", "FLOW.test:7460", None),
-            ("http://flow.test:7460", "*", None),
-            ("http://192.0.2.7:7460", "192.0.2.0/24", None),
-            ("http://192.0.2.7:7460", "192.0.2.8", "plain.test"),
-            ("http://localhost:7460", "", None),
-            ("http://127.0.0.2:7460", "", None),
-            ("http://[::1]:7460", "", None),
-        ):
-            with mock.patch.dict(os.environ, {"HTTP_PROXY": "plain.test:3128", "https_proxy": "http://secure.test", "NO_PROXY": no_proxy}, clear=True):
-                proxy = Route(url).proxy
-            self.assertEqual(proxy and proxy.hostname, want, (url, no_proxy))
+    def test_only_flow_proxy_names_a_proxy(self):
+        with mock.patch.dict(os.environ, {"HTTP_PROXY": "other.test:3128", "https_proxy": "socks5://other.test"}, clear=True):
+            self.assertEqual([Route(url).proxy for url in ("http://flow.test:7460", "https://flow.test")], [None, None])
+            os.environ["FLOW_PROXY"] = "proxy.test:3128"
+            self.assertEqual(Route("https://flow.test").proxy.netloc, "proxy.test:3128")
+            os.environ["FLOW_PROXY"] = "socks5://proxy.test"
+            self.assertRaisesRegex(Refused, "FLOW_PROXY must be an http:// URL", Route, "https://flow.test")
 
     def test_a_worker_reaches_its_own_node_directly(self):
-        with mock.patch.dict(os.environ, {"HTTP_PROXY": self.node.url, "FLOW_API": "192.0.2.7:7460"}, clear=True), mock.patch.dict(sys.modules, flow_runner=mock.Mock()):
+        with mock.patch.dict(os.environ, {"FLOW_PROXY": self.node.url, "FLOW_API": "192.0.2.7:7460"}, clear=True), mock.patch.dict(sys.modules, flow_runner=mock.Mock()):
             self.assertEqual([bool(_client.Endpoint(f"http://192.0.2.{n}:7460", {}).route.proxy) for n in (7, 8)], [False, True])
 
     def test_requests_go_through_the_proxy_with_its_credentials(self):
         proxy = self.node.url.replace("//", "//ann:p%40ss@")
-        with mock.patch.dict(os.environ, {"HTTP_PROXY": proxy, "HTTPS_PROXY": proxy}, clear=True):
+        with mock.patch.dict(os.environ, {"FLOW_PROXY": proxy}, clear=True):
             self.connect("http://flow.test:7460/prefix")
             for enqueue in BOTH:
                 enqueue(1)
@@ -143,8 +134,8 @@ class TLS(WithFakeNode):
     def test_large_values_travel_directly_and_through_a_tunnel(self):
         proxy, value = self.start_node(), "x" * 5_000_000
         proxy.tunnel = self.node
-        for url in (self.node.url.replace("http", "https"), "https://flow.test"):
-            with mock.patch.dict(os.environ, {"SSL_CERT_FILE": self.certificate, "HTTPS_PROXY": proxy.url}, clear=True):
+        for url, via in ((self.node.url.replace("http", "https"), ""), ("https://flow.test", proxy.url)):
+            with mock.patch.dict(os.environ, {"SSL_CERT_FILE": self.certificate, "FLOW_PROXY": via}, clear=True):
                 self.connect(url)
                 self.assertTrue(f.enqueue(value).get(WAIT) == asyncio.run(asyncio.wait_for(f.submit(value), WAIT)) == value)
         self.assertEqual({path for path, _, _ in proxy.requests}, {"flow.test:443"})

@@ -78,7 +78,7 @@ class Processes(WithFakeNode):
     def test_background_threads_import_nothing(self):
         """A child that is forked during an import would wait forever for the module's lock."""
         program = """
-            os.environ["http_proxy"] = os.environ["FLOW_API"]
+            os.environ["FLOW_PROXY"] = os.environ["FLOW_API"]
             sys.addaudithook(lambda event, a: event == "import" and threading.current_thread() is not threading.main_thread() and print(a[0]))
             f.submit(0), flush()
         """
