@@ -26,7 +26,7 @@ func wantConflictAt(w *World, id messages.CallID, m proto.Message) {
 
 // forEachKindOfKey runs a test with a text as the key, and with a UUIDv7, which has its own fast path.
 func forEachKindOfKey(t *testing.T, test func(w *World, id, alternate messages.CallID)) {
-	ms := int64(AMomentAgo) / 1000
+	ms := AMomentAgo / 1000
 	for _, key := range []string{"ORDER-7", fmt.Sprintf("%08x-%04x-7000-8000-000000000000", ms>>16, ms&0xffff)} {
 		w := NewWorld(t)
 		w.Do(&messages.SetFeatureLevel{Level: messages.LevelKeyScopes - 1})
