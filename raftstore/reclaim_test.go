@@ -51,6 +51,7 @@ func TestReclaimTruncatesTheLogAndPassesOnTheLatestChanges(t *testing.T) {
 		t.Errorf("the log still holds entries %d to %d", first, last)
 	}
 	n.crash(0)
+	n.wrap = nil // the crashed store may still use the wrapper
 	n.start(false)
 	eventually(t, "the state is back", func() bool { return n.get("k") == "last" })
 }
