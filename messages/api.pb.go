@@ -25,10 +25,12 @@ const (
 )
 
 type GetWorkflowRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`    // only this part; empty: the whole
-	Steps         bool                   `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"` // with all its calls, its arguments and its result
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Returns only the part at this path. If empty, returns the whole workflow.
+	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	// If true, includes all of the workflow's calls, its arguments and its result.
+	Steps         bool `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -84,13 +86,17 @@ func (x *GetWorkflowRequest) GetSteps() bool {
 	return false
 }
 
-// WorkflowInfo is a workflow as its tree.
+// A workflow and its tree of parts.
 type WorkflowInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`   // unset: it was only checked
-	Lines         []string               `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"` // the tree for people
-	Parts         []*PartInfo            `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"` // the tree for programs, in reading order
-	Steps         []*PartInfo            `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"` // its calls, the oldest first, if they were asked for
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The workflow's call. Unset if the workflow was only validated.
+	Call *CallInfo `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// The tree as human-readable lines.
+	Lines []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
+	// The tree as structured data, in reading order.
+	Parts []*PartInfo `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
+	// The workflow's calls, oldest first. Set only when requested.
+	Steps         []*PartInfo `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,15 +159,22 @@ func (x *WorkflowInfo) GetSteps() []*PartInfo {
 	return nil
 }
 
-// PartInfo is a part of a workflow, and what has become of it.
+// A part of a workflow and its state.
 type PartInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`                                                                                // run, pipeline, parallel, map, sleep or event
-	Socket        string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`                                                                            // of a step, and of a map of one
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                                              // empty: a part with others in it has begun and is not known to have finished
-	Call          string                 `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`                                                                                // id of a step's call; empty: there is none
-	Counts        map[string]uint32      `protobuf:"bytes,6,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // of a map: its members by their states, "taken over" and "to come" among them
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Path  string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// One of `run`, `pipeline`, `parallel`, `map`, `sleep` or `event`.
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The socket of a step, or of a map over a single step.
+	Socket string `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The part's state. Empty if the part contains other parts, has started and is not known to have
+	// finished.
+	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	// The ID of a step's call. Empty if there is no call.
+	Call string `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
+	// For a map, the number of members in each state. The keys include `taken over` (reused) and `to
+	// come` (pending).
+	Counts        map[string]uint32 `protobuf:"bytes,6,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -239,11 +252,15 @@ func (x *PartInfo) GetCounts() map[string]uint32 {
 }
 
 type QuestionRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                 // of a workflow, or of a call whose function answers with one
-	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                           // its name
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`                             // of the part, if several wait for that event
-	SmallOnly     bool                   `protobuf:"varint,4,opt,name=small_only,json=smallOnly,proto3" json:"small_only,omitempty"` // a value of more than 256 KiB is left out
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of a workflow, or of a call whose function returns a workflow.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The event's name.
+	Event string `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// The path of the waiting part, if several parts are waiting for the event.
+	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	// If true, omits a value larger than 256 KiB.
+	SmallOnly     bool `protobuf:"varint,4,opt,name=small_only,json=smallOnly,proto3" json:"small_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,9 +324,11 @@ func (x *QuestionRequest) GetSmallOnly() bool {
 }
 
 type Question struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"` // JSON text; null: nothing came in; empty: it was left out
-	Size          uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`  // bytes of that text
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The event's input as JSON, or `null` if there was no input. Empty if the value was omitted.
+	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
+	// The size of the JSON value in bytes.
+	Size          uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -359,10 +378,13 @@ func (x *Question) GetSize() uint64 {
 }
 
 type MembersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`            // of a workflow, or of a call whose function answers with one
-	Known         []byte                 `protobuf:"bytes,2,opt,name=known,proto3" json:"known,omitempty"`      // bit i%8 of byte i/8: the client has member i
-	Timeout       int64                  `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds; 0: until the client goes
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of a workflow, or of a call whose function returns a workflow.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// A bitmap of the elements that the client already has. Element i is bit `i%8` of byte `i/8`.
+	Known []byte `protobuf:"bytes,2,opt,name=known,proto3" json:"known,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout       int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -419,9 +441,10 @@ func (x *MembersRequest) GetTimeout() int64 {
 }
 
 type MembersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Members       []*ListMember          `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
-	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"` // no more will come: Tasks/Result has the whole list, or the error
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Members []*ListMember          `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	// Whether there will be no more elements. Use Tasks/Result to get the whole list or the error.
+	Ended         bool `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,11 +493,13 @@ func (x *MembersResponse) GetEnded() bool {
 	return false
 }
 
-// ListMember is one element of the list that a workflow gives.
+// An element of the list that a workflow returns.
 type ListMember struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint32                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`  // from 0
-	Result        string                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"` // JSON text, as it stands in the list
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The element's index, starting at 0.
+	Index uint32 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The element as JSON.
+	Result        string `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,13 +549,20 @@ func (x *ListMember) GetResult() string {
 }
 
 type RerunRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`           // of the workflow that has ended
-	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`       // path of the part to begin with, "root": all of it; empty: what has failed
-	Data          *string                `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"` // JSON text: what comes in there, in place of what came in before
-	Key           string                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`         // the client's key of the new workflow; empty: the server makes one
-	Owner         string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
-	SameCode      bool                   `protobuf:"varint,6,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"` // its steps run the code that the old one was sent for, and not today's
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the completed workflow.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The path of the part to start from, or `root` for the whole workflow. If empty, reruns the
+	// parts that failed.
+	From string `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	// A JSON value that replaces the original input of that part.
+	Data *string `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// The new workflow's idempotency key. If empty, the server generates one.
+	Key   string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	Owner string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	// If true, steps run the code version that the original workflow was submitted for, instead of
+	// the current version.
+	SameCode      bool `protobuf:"varint,6,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -660,14 +692,18 @@ func (x *SteerRequest) GetOwner() string {
 }
 
 type AnswerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`       // of the part that waits; needed where several wait for the same event
-	Data          *string                `protobuf:"bytes,4,opt,name=data,proto3,oneof" json:"data,omitempty"` // JSON text; absent: null
-	Refuse        bool                   `protobuf:"varint,5,opt,name=refuse,proto3" json:"refuse,omitempty"`  // the part fails
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`   // why
-	Owner         string                 `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Event string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// The path of the waiting part. Required if several parts are waiting for the same event.
+	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	// The answer as JSON. Defaults to `null`.
+	Data *string `protobuf:"bytes,4,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// If true, the waiting part fails.
+	Refuse bool `protobuf:"varint,5,opt,name=refuse,proto3" json:"refuse,omitempty"`
+	// The reason for refusing.
+	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	Owner         string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -751,8 +787,8 @@ func (x *AnswerRequest) GetOwner() string {
 	return ""
 }
 
-// Position is a place in a group's log. Sent back with a read, the read sees
-// what was written there.
+// A position in a Raft group's log. Pass it in a read request to ensure that the read reflects the
+// write at that position.
 type Position struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -806,25 +842,34 @@ func (x *Position) GetIndex() uint64 {
 }
 
 type RunRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Socket string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name or id
-	// JSON text: a list is spread over the positional arguments, an object over
-	// the named ones, anything else is the one argument. Absent: no arguments.
-	Data       *string           `protobuf:"bytes,2,opt,name=data,proto3,oneof" json:"data,omitempty"`
-	Positional []string          `protobuf:"bytes,3,rep,name=positional,proto3" json:"positional,omitempty"`                                                                 // JSON texts; in place of data
-	Named      map[string]string `protobuf:"bytes,4,rep,name=named,proto3" json:"named,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // JSON texts; in place of data
-	Id         string            `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`                                                                                 // the client's key; empty: the server makes one
-	Timeout    int64             `protobuf:"varint,6,opt,name=timeout,proto3" json:"timeout,omitempty"`                                                                      // milliseconds to wait; 0: until the client goes
-	Priority   int32             `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner      string            `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
-	Tracking   string            `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	WaitFull   bool              `protobuf:"varint,10,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"` // wait, rather than be refused, when the mailbox is full
-	ToGate     bool              `protobuf:"varint,11,opt,name=to_gate,json=toGate,proto3" json:"to_gate,omitempty"`       // the one named argument fills the socket's gate
-	// A workflow in place of a socket: its tree as JSON text (messages/tree). data is
-	// the one value that comes in, not spread. Absent: nothing does.
-	Workflow      string   `protobuf:"bytes,12,opt,name=workflow,proto3" json:"workflow,omitempty"`
-	Order         []string `protobuf:"bytes,13,rep,name=order,proto3" json:"order,omitempty"`             // the names of named in the order in which a function with **kwargs is to see them
-	Traceparent   string   `protobuf:"bytes,70,opt,name=traceparent,proto3" json:"traceparent,omitempty"` // the trace that it belongs to, as W3C writes it; empty: what the header of that name says
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The arguments as JSON. An array is passed as positional arguments, an object as named
+	// arguments, and any other value as a single argument. If unset, the call has no arguments.
+	Data *string `protobuf:"bytes,2,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// Positional arguments, each encoded as JSON. Use instead of `data`.
+	Positional []string `protobuf:"bytes,3,rep,name=positional,proto3" json:"positional,omitempty"`
+	// Named arguments, each encoded as JSON. Use instead of `data`.
+	Named map[string]string `protobuf:"bytes,4,rep,name=named,proto3" json:"named,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The idempotency key. If empty, the server generates one.
+	Id string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout  int64  `protobuf:"varint,6,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Priority int32  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	Owner    string `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
+	Tracking string `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// If true, waits for capacity when the mailbox is full instead of returning an error.
+	WaitFull bool `protobuf:"varint,10,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
+	// If true, the single named argument is delivered to the socket's gate.
+	ToGate bool `protobuf:"varint,11,opt,name=to_gate,json=toGate,proto3" json:"to_gate,omitempty"`
+	// A workflow tree as JSON (see messages/tree). Use instead of `socket`. The workflow receives
+	// `data` as a single input value, without unpacking. If `data` is unset, it has no input.
+	Workflow string `protobuf:"bytes,12,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// The keys of `named`, in the order in which a function with `**kwargs` should receive them.
+	Order []string `protobuf:"bytes,13,rep,name=order,proto3" json:"order,omitempty"`
+	// The call's W3C trace context. If empty, the `traceparent` header is used.
+	Traceparent   string `protobuf:"bytes,70,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -958,13 +1003,18 @@ func (x *RunRequest) GetTraceparent() string {
 }
 
 type SubmitResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // the call's id
-	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
-	Duplicate     bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was known already
-	Position      *Position              `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	Dropped       bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"` // the call has ended, and its record is gone
-	Warning       string                 `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`  // of a rerun, for people: the old workflow's dead letter stays, or another tree is saved by now
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call's ID.
+	Id    string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// Whether the idempotency key had already been used.
+	Duplicate bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	Position  *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the call has completed and its record has been deleted.
+	Dropped bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// For a rerun, a human-readable warning that the original workflow's dead letter remains, or that
+	// the saved workflow now has a different tree.
+	Warning       string `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1042,16 +1092,24 @@ func (x *SubmitResponse) GetWarning() string {
 }
 
 type SubmitBatchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	Data          []string               `protobuf:"bytes,2,rep,name=data,proto3" json:"data,omitempty"` // one JSON text a call, spread like RunRequest.data
-	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`     // the key of the batch
-	Priority      int32                  `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner         string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
-	WaitFull      bool                   `protobuf:"varint,6,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"` // wait, rather than be refused, until the mailbox has room for all
-	Timeout       int64                  `protobuf:"varint,7,opt,name=timeout,proto3" json:"timeout,omitempty"`                   // milliseconds to wait; 0: until the client goes, with wait_full
-	Tracking      string                 `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`                  // the run that the calls belong to; empty: each has its own
-	Traceparent   string                 `protobuf:"bytes,70,opt,name=traceparent,proto3" json:"traceparent,omitempty"`           // likewise
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Socket string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// One JSON value for each call, unpacked like RunRequest.data.
+	Data []string `protobuf:"bytes,2,rep,name=data,proto3" json:"data,omitempty"`
+	// The batch's idempotency key.
+	Id       string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	Priority int32  `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	Owner    string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	// If true, waits until the mailbox has capacity for the whole batch instead of returning an
+	// error.
+	WaitFull bool `protobuf:"varint,6,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
+	// How long to wait, in milliseconds. If 0 and `waitFull` is set, waits until the client
+	// disconnects.
+	Timeout int64 `protobuf:"varint,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The tracking ID of the run that the calls belong to. If empty, each call starts its own run.
+	Tracking string `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// The W3C trace context of the calls, as in RunRequest.
+	Traceparent   string `protobuf:"bytes,70,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1150,12 +1208,14 @@ func (x *SubmitBatchRequest) GetTraceparent() string {
 }
 
 type SubmitBatchResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	First         string                 `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"` // ids are consecutive from here
-	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	Duplicate     bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	Position      *Position              `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	Dropped       bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"` // all of its calls have ended, and their records are gone
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the first call. The other calls have consecutive IDs.
+	First     string    `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Count     uint32    `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Duplicate bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	Position  *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether all calls of the batch have completed and their records have been deleted.
+	Dropped       bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1226,9 +1286,10 @@ func (x *SubmitBatchResponse) GetDropped() bool {
 }
 
 type SendRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Items         []*SendItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
-	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds for the whole request; 0: 30 s
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Items []*SendItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// The timeout for the whole request, in milliseconds. Defaults to 30 seconds.
+	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1277,12 +1338,14 @@ func (x *SendRequest) GetTimeout() int64 {
 	return 0
 }
 
-// SendItem has exactly one of run and batch. Their wait_full is ignored.
+// A call, workflow or batch to submit. Set exactly one of `run` and `batch`. Their `waitFull` field
+// is ignored.
 type SendItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Run           *RunRequest            `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
-	Batch         *SubmitBatchRequest    `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
-	Parent        string                 `protobuf:"bytes,3,opt,name=parent,proto3" json:"parent,omitempty"` // id of the call whose function sends this item; empty: the header Flow-Parent
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Run   *RunRequest            `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Batch *SubmitBatchRequest    `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	// The ID of the call whose function submits this item. Defaults to the `Flow-Parent` header.
+	Parent        string `protobuf:"bytes,3,opt,name=parent,proto3" json:"parent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1339,8 +1402,9 @@ func (x *SendItem) GetParent() string {
 }
 
 type SendResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Results       []*SendResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // in the order of the items
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each item, in request order.
+	Results       []*SendResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1382,13 +1446,21 @@ func (x *SendResponse) GetResults() []*SendResult {
 	return nil
 }
 
-// SendResult has an id, an error, or skipped. Any error skips the socket's later items, except the permanent rejection of a run.
+// The outcome of one item, which has an ID, has an error or was skipped. After an error, later
+// items for the same socket are skipped, unless the error is the permanent rejection of a `run`
+// item.
 type SendResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                // of the call, or of a batch's first call
-	Duplicate     bool                   `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was already known
-	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`          // after UNAVAILABLE, NOT_LEADER or DEADLINE the outcome is unknown: resend with the same key
-	Skipped       bool                   `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`     // not attempted, because an earlier item failed or the timeout passed: resend it
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the call, or of the first call of a batch.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Whether the idempotency key had already been used.
+	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	// The item's error. After UNAVAILABLE, NOT_LEADER or DEADLINE, the outcome is unknown, so resend
+	// the item with the same key.
+	Error *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	// Whether the item was not attempted because an earlier item failed or the request timed out.
+	// Resend a skipped item.
+	Skipped       bool `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1452,9 +1524,10 @@ func (x *SendResult) GetSkipped() bool {
 }
 
 type WaitRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Items         []*WaitItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
-	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds, at most 20 s; 0: 20 s
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Items []*WaitItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// How long to wait, in milliseconds. The default and maximum are 20 seconds.
+	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1503,12 +1576,15 @@ func (x *WaitRequest) GetTimeout() int64 {
 	return 0
 }
 
-// WaitItem is one call, or a range of a batch.
+// A call, or a range of calls in a batch, to wait for.
 type WaitItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`        // of the call, or of the range's first call
-	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"` // calls in the range; 0 or 1: a single call
-	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`  // bit i%8 of byte i/8 is set if the client does not wait for call i
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the call, or of the first call in the range.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The number of calls in the range. Use 0 or 1 for a single call.
+	Count uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// A bitmap of the calls not to wait for. Call i is bit `i%8` of byte `i/8`.
+	Known         []byte `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1565,8 +1641,9 @@ func (x *WaitItem) GetKnown() []byte {
 }
 
 type WaitResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Results       []*WaitResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // only for items that have ended calls or an error, in any order
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Results for the items that have completed calls or an error, in no particular order.
+	Results       []*WaitResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1609,10 +1686,13 @@ func (x *WaitResponse) GetResults() []*WaitResult {
 }
 
 type WaitResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"`  // index in the request
-	Calls         []*CallInfo            `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"` // id, state, and result or error; a large result has only result_size, and Result returns it
-	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The item's index in the request.
+	Item uint32 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"`
+	// The completed calls, each with its ID, state, and result or error. For a large result, only
+	// `resultSize` is set. Use Result to fetch it.
+	Calls         []*CallInfo `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
+	Error         *ErrorInfo  `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1669,15 +1749,21 @@ func (x *WaitResult) GetError() *ErrorInfo {
 }
 
 type PublishRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`                             // name or id
-	RoutingKey    string                 `protobuf:"bytes,2,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // words separated by dots; empty with a fanout queue, or a direct one of one socket
-	Data          *string                `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`                         // JSON text, spread like RunRequest.data
-	Id            string                 `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`                                   // the client's key; empty: the server makes one
-	Priority      int32                  `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner         string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
-	WaitFull      bool                   `protobuf:"varint,7,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"` // wait, rather than be refused, when a mailbox is full
-	Timeout       int64                  `protobuf:"varint,8,opt,name=timeout,proto3" json:"timeout,omitempty"`                   // milliseconds to wait; 0: until the client goes
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The queue's name or ID.
+	Queue string `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	// Dot-separated words. Can be empty for a fanout queue, or for a direct queue with one socket.
+	RoutingKey string `protobuf:"bytes,2,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
+	// The arguments as JSON, unpacked like RunRequest.data.
+	Data *string `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// The idempotency key. If empty, the server generates one.
+	Id       string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
+	Priority int32  `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
+	Owner    string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	// If true, waits for capacity when a mailbox is full instead of returning an error.
+	WaitFull bool `protobuf:"varint,7,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout       int64 `protobuf:"varint,8,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1769,11 +1855,13 @@ func (x *PublishRequest) GetTimeout() int64 {
 }
 
 type PublishResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // of the publish: the tracking of its calls
-	Calls         []*PublishedCall       `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
-	Duplicate     bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was known already
-	Position      *Position              `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the publish, which is also the tracking ID of its calls.
+	Id    string           `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Calls []*PublishedCall `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
+	// Whether the idempotency key had already been used.
+	Duplicate     bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	Position      *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1836,11 +1924,12 @@ func (x *PublishResponse) GetPosition() *Position {
 	return nil
 }
 
-// PublishedCall is the call that one socket got of a publish.
+// The call that a publish created for one socket.
 type PublishedCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket        string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	Id            string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1890,11 +1979,14 @@ func (x *PublishedCall) GetId() string {
 }
 
 type StreamRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tag           uint64                 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"` // chosen by the client, comes back with the result
-	Run           *RunRequest            `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
-	NoWait        bool                   `protobuf:"varint,3,opt,name=no_wait,json=noWait,proto3" json:"no_wait,omitempty"` // answer when durable, not when ended
-	More          []*StreamRequest       `protobuf:"bytes,4,rep,name=more,proto3" json:"more,omitempty"`                    // requests that go along in the same frame: at most 255, without more of their own
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A number chosen by the client and returned in the matching response.
+	Tag uint64      `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
+	Run *RunRequest `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	// If true, responds when the call is stored durably instead of when it completes.
+	NoWait bool `protobuf:"varint,3,opt,name=no_wait,json=noWait,proto3" json:"no_wait,omitempty"`
+	// Up to 255 additional requests in the same frame. They cannot set `more` themselves.
+	More          []*StreamRequest `protobuf:"bytes,4,rep,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1958,11 +2050,12 @@ func (x *StreamRequest) GetMore() []*StreamRequest {
 }
 
 type StreamResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tag           uint64                 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
-	Call          *CallInfo              `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
-	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	More          []*StreamResponse      `protobuf:"bytes,4,rep,name=more,proto3" json:"more,omitempty"` // answers that go along in the same frame, without more of their own
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Tag   uint64                 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
+	Call  *CallInfo              `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
+	Error *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	// Additional responses in the same frame. They never set `more` themselves.
+	More          []*StreamResponse `protobuf:"bytes,4,rep,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2025,18 +2118,27 @@ func (x *StreamResponse) GetMore() []*StreamResponse {
 	return nil
 }
 
-// Gate is what a socket holds while some of its arguments have arrived and
-// others have not.
+// The state of a socket's gate, which stores arguments until all of a call's arguments have
+// arrived.
 type Gate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name
-	Gated         bool                   `protobuf:"varint,2,opt,name=gated,proto3" json:"gated,omitempty"`  // false: what arrives becomes a call at once
-	Inputs        []*GateInput           `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"` // in the order of the function's arguments, with wait of the plugs
-	Correlate     string                 `protobuf:"bytes,4,opt,name=correlate,proto3" json:"correlate,omitempty"`
-	Overflow      string                 `protobuf:"bytes,5,opt,name=overflow,proto3" json:"overflow,omitempty"`
-	Limit         int64                  `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"` // arrivals that one input holds
-	Full          bool                   `protobuf:"varint,7,opt,name=full,proto3" json:"full,omitempty"`   // the sockets whose plugs lead here are held back; with overflow dead_letter: an input holds as many as it may
-	Stuck         string                 `protobuf:"bytes,8,opt,name=stuck,proto3" json:"stuck,omitempty"`  // it joins what is of one run, and is full of what is of different ones: what can be done; empty: it is not
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// Whether the socket has a gate. If false, each message becomes a call immediately.
+	Gated bool `protobuf:"varint,2,opt,name=gated,proto3" json:"gated,omitempty"`
+	// The gate's inputs, in the order of the function's arguments. If the socket has `wait` set, they
+	// are in the order of the plugs.
+	Inputs    []*GateInput `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	Correlate string       `protobuf:"bytes,4,opt,name=correlate,proto3" json:"correlate,omitempty"`
+	Overflow  string       `protobuf:"bytes,5,opt,name=overflow,proto3" json:"overflow,omitempty"`
+	// The maximum number of messages that each input can hold.
+	Limit int64 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Whether the gate is applying backpressure to the sockets that feed it. If `overflow` is
+	// `dead_letter`, whether an input has reached its limit.
+	Full bool `protobuf:"varint,7,opt,name=full,proto3" json:"full,omitempty"`
+	// A suggested fix if the gate is deadlocked, and otherwise empty. A gate is deadlocked when it
+	// joins messages by run but is full of messages from different runs.
+	Stuck         string `protobuf:"bytes,8,opt,name=stuck,proto3" json:"stuck,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2128,12 +2230,17 @@ func (x *Gate) GetStuck() string {
 }
 
 type GateInput struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Argument      string                 `protobuf:"bytes,1,opt,name=argument,proto3" json:"argument,omitempty"` // what it fills
-	Plug          string                 `protobuf:"bytes,2,opt,name=plug,proto3" json:"plug,omitempty"`         // with wait: the plug's name
-	Waiting       int64                  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`  // arrivals; 0: it is missing
-	Oldest        []*Arrival             `protobuf:"bytes,4,rep,name=oldest,proto3" json:"oldest,omitempty"`     // the first few, next one first, without their values
-	Run           uint32                 `protobuf:"varint,5,opt,name=run,proto3" json:"run,omitempty"`          // inputs with the same number are joined by run; 0: it gives its oldest
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The argument that this input supplies.
+	Argument string `protobuf:"bytes,1,opt,name=argument,proto3" json:"argument,omitempty"`
+	// The plug's name, if the socket has `wait` set.
+	Plug string `protobuf:"bytes,2,opt,name=plug,proto3" json:"plug,omitempty"`
+	// The number of waiting messages. If 0, the input is missing.
+	Waiting int64 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// The first few waiting messages, without their values, starting with the next to be consumed.
+	Oldest []*Arrival `protobuf:"bytes,4,rep,name=oldest,proto3" json:"oldest,omitempty"`
+	// Inputs with the same number are joined by run. If 0, the input supplies its oldest message.
+	Run           uint32 `protobuf:"varint,5,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2204,9 +2311,10 @@ func (x *GateInput) GetRun() uint32 {
 }
 
 type ResultRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds; 0: until the client goes
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2257,13 +2365,17 @@ func (x *ResultRequest) GetTimeout() int64 {
 
 type ResultsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	First string                 `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`  // as SubmitBatch answered
-	Count uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"` // as SubmitBatch answered
-	// A bit for each call whose result the client has: that of call i is
-	// known[i/8] >> i%8 & 1. It may be shorter.
-	Known         []byte `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`
-	Timeout       int64  `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds; 0: until the client goes
-	Brief         bool   `protobuf:"varint,5,opt,name=brief,proto3" json:"brief,omitempty"`     // only what became of each: id, state, result and error, and of what failed where it ran
+	// The value of `first` that SubmitBatch returned.
+	First string `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	// The value of `count` that SubmitBatch returned.
+	Count uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// A bitmap of the results that the client already has. The bit for call i is `known[i/8] >> i%8 &
+	// 1`. The bitmap can be shorter than the batch.
+	Known []byte `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout int64 `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// If true, returns only each call's ID, state, result and error, and where each failed call ran.
+	Brief         bool `protobuf:"varint,5,opt,name=brief,proto3" json:"brief,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2334,8 +2446,9 @@ func (x *ResultsRequest) GetBrief() bool {
 }
 
 type ResultsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Calls         []*CallInfo            `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"` // at least one, but for a timeout
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The completed calls. Empty only if the request timed out.
+	Calls         []*CallInfo `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2378,12 +2491,16 @@ func (x *ResultsResponse) GetCalls() []*CallInfo {
 }
 
 type GetCallRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Arguments     bool                   `protobuf:"varint,2,opt,name=arguments,proto3" json:"arguments,omitempty"` // with its arguments
-	After         *Position              `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
-	Progress      bool                   `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"` // with how far it is, for which the node is asked that runs it
-	Inner         bool                   `protobuf:"varint,5,opt,name=inner,proto3" json:"inner,omitempty"`       // awaits also has the events of workflows that it, or its steps, have answered with; their paths begin with the step's
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// If true, includes the call's arguments.
+	Arguments bool      `protobuf:"varint,2,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	After     *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	// If true, includes the call's progress, which is fetched from the node that runs it.
+	Progress bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
+	// If true, `awaits` also includes the events of workflows returned by the call or its steps. The
+	// paths of those events start with the step's path.
+	Inner         bool `protobuf:"varint,5,opt,name=inner,proto3" json:"inner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2506,9 +2623,10 @@ func (x *CancelCallRequest) GetReason() string {
 }
 
 type CancelCallsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"` // at most 256
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 calls.
+	Ids           []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	Reason        string   `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2558,8 +2676,9 @@ func (x *CancelCallsRequest) GetReason() string {
 }
 
 type CancelCallsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Calls         []*CancelledCall       `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"` // in the order of the ids
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each ID, in request order.
+	Calls         []*CancelledCall `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2601,12 +2720,14 @@ func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
 	return nil
 }
 
-// CancelledCall says what became of one call that was to be cancelled.
+// The outcome of cancelling one call.
 type CancelledCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // that was reached: one that had ended before stays as it was
-	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"` // why it was not cancelled
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's resulting state. The state of a call that had already completed is unchanged.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// Why the call could not be cancelled.
+	Error         *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2662,53 +2783,83 @@ func (x *CancelledCall) GetError() *ErrorInfo {
 	return nil
 }
 
-// CallInfo is a call as people see it.
+// The state and details of a call.
 type CallInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Socket        string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	Owner         string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
-	Received      int64                  `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"` // microseconds since 1970, UTC; 0: not yet
-	Started       int64                  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`   // when the attempt began that runs, or that ended it; 0 while it waits
-	Finished      int64                  `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
-	Lastupdated   int64                  `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
-	Tracking      string                 `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Parent        string                 `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`
-	Taskparent    string                 `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
-	Flowparent    string                 `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	Attempts      uint32                 `protobuf:"varint,14,opt,name=attempts,proto3" json:"attempts,omitempty"`  // leases: one that was taken back before it began has a number, too
-	Result        *string                `protobuf:"bytes,15,opt,name=result,proto3,oneof" json:"result,omitempty"` // JSON text
-	Error         *Failure               `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
-	Events        []*Event               `protobuf:"bytes,17,rep,name=events,proto3" json:"events,omitempty"`
-	Waiting       string                 `protobuf:"bytes,18,opt,name=waiting,proto3" json:"waiting,omitempty"` // what it waits for
-	Arguments     *Arguments             `protobuf:"bytes,19,opt,name=arguments,proto3" json:"arguments,omitempty"`
-	Log           string                 `protobuf:"bytes,20,opt,name=log,proto3" json:"log,omitempty"`
-	Commit        string                 `protobuf:"bytes,21,opt,name=commit,proto3" json:"commit,omitempty"`
-	Node          string                 `protobuf:"bytes,22,opt,name=node,proto3" json:"node,omitempty"`
-	Priority      int32                  `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"`
-	Position      *Position              `protobuf:"bytes,24,opt,name=position,proto3" json:"position,omitempty"`
-	Duplicate     bool                   `protobuf:"varint,25,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	Tries         uint32                 `protobuf:"varint,26,opt,name=tries,proto3" json:"tries,omitempty"`                             // attempts that ended in an exception or a time-out: one that gave a result is none of them
-	Crashes       uint32                 `protobuf:"varint,27,opt,name=crashes,proto3" json:"crashes,omitempty"`                         // attempts whose worker died while its node lived
-	Lost          uint32                 `protobuf:"varint,28,opt,name=lost,proto3" json:"lost,omitempty"`                               // attempts whose session ended
-	Output        *string                `protobuf:"bytes,29,opt,name=output,proto3,oneof" json:"output,omitempty"`                      // JSON object that the function put into its argument output
-	Plug          string                 `protobuf:"bytes,30,opt,name=plug,proto3" json:"plug,omitempty"`                                // name of the plug that it came by
-	Parents       []string               `protobuf:"bytes,31,rep,name=parents,proto3" json:"parents,omitempty"`                          // of a call formed at a gate
-	Joined        string                 `protobuf:"bytes,32,opt,name=joined,proto3" json:"joined,omitempty"`                            // of a message at a gate: the call that it became part of; of a past round of a loop: the call that has the result
-	RoutingKey    string                 `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`  // of a publish, and of the calls that came of it
-	ResultSize    uint64                 `protobuf:"varint,56,opt,name=result_size,json=resultSize,proto3" json:"result_size,omitempty"` // bytes of a result that is too large for a list: Result gives it
-	Tick          int64                  `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                               // of a call that a schedule made: its nominal time, microseconds since 1970, UTC
-	CatchUp       bool                   `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`          // the tick was missed, and this call makes up for it
-	Path          string                 `protobuf:"bytes,60,opt,name=path,proto3" json:"path,omitempty"`                                // of a step of a workflow: its part; empty: the root, or no step
-	Workflow      string                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                        // the workflow that the function answered with: the call ends as it does
-	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                            // of a workflow: events that it waits for
-	Again         string                 `protobuf:"bytes,68,opt,name=again,proto3" json:"again,omitempty"`                              // of a workflow, with its arguments: id of the latest workflow, or call, that runs it again
-	Progress      *Progress              `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`                        // if it was asked for: what the running function said last; of a workflow, its steps that have ended and are known
-	IsWorkflow    bool                   `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"` // its one argument is a tree (messages/tree)
-	Round         uint32                 `protobuf:"varint,67,opt,name=round,proto3" json:"round,omitempty"`                             // of a workflow that a function answered with, and of its last step: which round of a loop, from 1
-	TraceId       string                 `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`           // of the trace that it belongs to; empty: it came without, and this node tells of none
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Socket string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`
+	State  string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	Owner  string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	// When the call was received, in Unix microseconds, or 0 if it has not been received yet.
+	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
+	// When the current or final attempt started, or 0 while the call is waiting.
+	Started     int64  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`
+	Finished    int64  `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
+	Lastupdated int64  `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
+	Tracking    string `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	Parent      string `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`
+	Taskparent  string `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
+	Flowparent  string `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
+	// The number of leases granted, including any that were revoked before the attempt started.
+	Attempts uint32 `protobuf:"varint,14,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	// The result as JSON.
+	Result *string  `protobuf:"bytes,15,opt,name=result,proto3,oneof" json:"result,omitempty"`
+	Error  *Failure `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
+	Events []*Event `protobuf:"bytes,17,rep,name=events,proto3" json:"events,omitempty"`
+	// What the call is waiting for.
+	Waiting   string     `protobuf:"bytes,18,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Arguments *Arguments `protobuf:"bytes,19,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	Log       string     `protobuf:"bytes,20,opt,name=log,proto3" json:"log,omitempty"`
+	Commit    string     `protobuf:"bytes,21,opt,name=commit,proto3" json:"commit,omitempty"`
+	Node      string     `protobuf:"bytes,22,opt,name=node,proto3" json:"node,omitempty"`
+	Priority  int32      `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"`
+	Position  *Position  `protobuf:"bytes,24,opt,name=position,proto3" json:"position,omitempty"`
+	Duplicate bool       `protobuf:"varint,25,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	// The number of attempts that raised an exception or timed out. An attempt that returned a result
+	// is not counted.
+	Tries uint32 `protobuf:"varint,26,opt,name=tries,proto3" json:"tries,omitempty"`
+	// The number of attempts whose worker crashed while its node stayed up.
+	Crashes uint32 `protobuf:"varint,27,opt,name=crashes,proto3" json:"crashes,omitempty"`
+	// The number of attempts that were lost because their session ended.
+	Lost uint32 `protobuf:"varint,28,opt,name=lost,proto3" json:"lost,omitempty"`
+	// The JSON object that the function wrote to its `output` argument.
+	Output *string `protobuf:"bytes,29,opt,name=output,proto3,oneof" json:"output,omitempty"`
+	// The name of the plug that delivered the call.
+	Plug string `protobuf:"bytes,30,opt,name=plug,proto3" json:"plug,omitempty"`
+	// The parents of a call that was created at a gate.
+	Parents []string `protobuf:"bytes,31,rep,name=parents,proto3" json:"parents,omitempty"`
+	// For a message at a gate, the call that consumed it. For an earlier round of a loop, the call
+	// that has the result.
+	Joined string `protobuf:"bytes,32,opt,name=joined,proto3" json:"joined,omitempty"`
+	// The routing key of a publish and of the calls that it created.
+	RoutingKey string `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
+	// The size in bytes of a result that is too large to include in a list. Use Result to fetch it.
+	ResultSize uint64 `protobuf:"varint,56,opt,name=result_size,json=resultSize,proto3" json:"result_size,omitempty"`
+	// For a scheduled call, the scheduled time, in Unix microseconds.
+	Tick int64 `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`
+	// Whether this call makes up for a missed tick.
+	CatchUp bool `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
+	// For a workflow step, the path of its part. Empty for the root and for calls that are not steps.
+	Path string `protobuf:"bytes,60,opt,name=path,proto3" json:"path,omitempty"`
+	// The workflow that the function returned. The call completes with that workflow's outcome.
+	Workflow string `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// For a workflow, the events that it is waiting for.
+	Awaits []*Awaited `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`
+	// For a workflow, the ID of the latest workflow or call that reruns it. Set only when arguments
+	// are requested.
+	Again string `protobuf:"bytes,68,opt,name=again,proto3" json:"again,omitempty"`
+	// The progress that the running function last reported. For a workflow, the numbers of completed
+	// and known steps. Set only when requested.
+	Progress *Progress `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`
+	// Whether the call is a workflow. Its only argument is then the tree (see messages/tree).
+	IsWorkflow bool `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"`
+	// The loop round, starting at 1. Set for a workflow that a function returned, and for its last
+	// step.
+	Round uint32 `protobuf:"varint,67,opt,name=round,proto3" json:"round,omitempty"`
+	// The ID of the call's trace. Empty if the call arrived without a trace and this node does not
+	// export traces.
+	TraceId       string `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3051,11 +3202,12 @@ func (x *CallInfo) GetTraceId() string {
 	return ""
 }
 
-// Progress is how far a function says that it is.
+// The progress that a function has reported.
 type Progress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Done          uint64                 `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
-	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"` // 0: it did not say
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Done  uint64                 `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
+	// The total amount of work, or 0 if the function did not report it.
+	Total         uint64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3105,12 +3257,17 @@ func (x *Progress) GetTotal() uint64 {
 }
 
 type ListDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // only of this socket: name or id
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // only those that died of this: an exception's class or a base of it, with its module or without, timeout, quarantined, expired, dead_letter, …
-	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`  // only those that died at this time or later, microseconds since 1970, UTC
-	Rows          int32                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`    // a page; default 10, at most 256
-	PageToken     string                 `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Filters by socket name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// Filters by error type, such as `timeout`, `quarantined`, `expired` or `dead_letter`. Also
+	// matches an exception's class or one of its base classes, with or without the module name.
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// Lists only dead letters that failed at or after this time, in Unix microseconds.
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The page size. The default is 10 and the maximum is 256.
+	Rows          int32  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3181,9 +3338,10 @@ func (x *ListDeadRequest) GetPageToken() string {
 }
 
 type ListDeadResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Letters       []*DeadInfo            `protobuf:"bytes,1,rep,name=letters,proto3" json:"letters,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // empty: there are no more
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Letters []*DeadInfo            `protobuf:"bytes,1,rep,name=letters,proto3" json:"letters,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3232,14 +3390,21 @@ func (x *ListDeadResponse) GetNextPageToken() string {
 	return ""
 }
 
-// DeadInfo is a dead letter as people see it.
+// A dead letter, which is a call that failed permanently or a message that could not become a call.
 type DeadInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`        // a message of which no call was made looks like a call that failed as dead_letter
-	Died          int64                  `protobuf:"varint,2,opt,name=died,proto3" json:"died,omitempty"`       // microseconds since 1970, UTC
-	Edited        bool                   `protobuf:"varint,3,opt,name=edited,proto3" json:"edited,omitempty"`   // its arguments are others than those with which it died
-	Message       bool                   `protobuf:"varint,4,opt,name=message,proto3" json:"message,omitempty"` // it is a message, no call
-	Place         uint64                 `protobuf:"varint,5,opt,name=place,proto3" json:"place,omitempty"`     // in its partition's order of arrival: of letters received in the same microsecond, the lower one came first
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The failed call. A message that never became a call appears as a call with the error type
+	// `dead_letter`.
+	Call *CallInfo `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// When the call or message failed, in Unix microseconds.
+	Died int64 `protobuf:"varint,2,opt,name=died,proto3" json:"died,omitempty"`
+	// Whether the arguments have been changed since the failure.
+	Edited bool `protobuf:"varint,3,opt,name=edited,proto3" json:"edited,omitempty"`
+	// Whether the dead letter is a message rather than a call.
+	Message bool `protobuf:"varint,4,opt,name=message,proto3" json:"message,omitempty"`
+	// The position in the partition's arrival order. If two dead letters were received in the same
+	// microsecond, the one with the lower position arrived first.
+	Place         uint64 `protobuf:"varint,5,opt,name=place,proto3" json:"place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3354,9 +3519,10 @@ func (x *GetDeadRequest) GetId() string {
 }
 
 type EditDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Data          string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"` // JSON text, spread like RunRequest.data; of a message: its value
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The new arguments as JSON, unpacked like RunRequest.data. For a message, its new value.
+	Data          string `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3406,11 +3572,15 @@ func (x *EditDeadRequest) GetData() string {
 }
 
 type PatchDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`                                                                           // at most 256
-	Set           map[string]string      `protobuf:"bytes,2,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // JSON texts by the names of arguments; what is not named stays
-	Unset         []string               `protobuf:"bytes,3,rep,name=unset,proto3" json:"unset,omitempty"`                                                                       // names of arguments that are left out
-	DryRun        bool                   `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                                                      // say whether their functions would take it, and change nothing
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 dead letters.
+	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// New JSON values by argument name. Other arguments are unchanged.
+	Set map[string]string `protobuf:"bytes,2,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The names of arguments to remove.
+	Unset []string `protobuf:"bytes,3,rep,name=unset,proto3" json:"unset,omitempty"`
+	// If true, only checks whether the functions would accept the new arguments.
+	DryRun        bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3474,8 +3644,9 @@ func (x *PatchDeadRequest) GetDryRun() bool {
 }
 
 type PatchDeadResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Patched       []*PatchedDead         `protobuf:"bytes,1,rep,name=patched,proto3" json:"patched,omitempty"` // in the order of the ids
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each ID, in request order.
+	Patched       []*PatchedDead `protobuf:"bytes,1,rep,name=patched,proto3" json:"patched,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3517,11 +3688,12 @@ func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
 	return nil
 }
 
-// PatchedDead says what became of one dead letter.
+// The outcome of patching one dead letter.
 type PatchedDead struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Error         *ErrorInfo             `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"` // why it stays as it was
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Why the dead letter was not changed.
+	Error         *ErrorInfo `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3571,10 +3743,13 @@ func (x *PatchedDead) GetError() *ErrorInfo {
 }
 
 type RedriveDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`                      // at most 256
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`                  // of the new calls; empty: as before
-	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"` // say what would become of them, and change nothing
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 dead letters.
+	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// The owner of the new calls. Defaults to the original owner.
+	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	// If true, reports what would happen without changing anything.
+	DryRun        bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3631,8 +3806,9 @@ func (x *RedriveDeadRequest) GetDryRun() bool {
 }
 
 type RedriveDeadResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Redriven      []*Redriven            `protobuf:"bytes,1,rep,name=redriven,proto3" json:"redriven,omitempty"` // in the order of the ids
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each ID, in request order.
+	Redriven      []*Redriven `protobuf:"bytes,1,rep,name=redriven,proto3" json:"redriven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3674,13 +3850,17 @@ func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
 	return nil
 }
 
-// Redriven says what became of one dead letter.
+// The outcome of redriving one dead letter.
 type Redriven struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                // the letter's
-	Call          string                 `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`            // id of the call, or message, that it is now, or would be
-	Error         *ErrorInfo             `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`          // why it was not sent again: it is still there
-	Duplicate     bool                   `protobuf:"varint,4,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // it was sent again before, as this call
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The dead letter's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The ID of the new call or message. In a dry run, the ID that it would have.
+	Call string `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
+	// Why the redrive failed. The dead letter is retained.
+	Error *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	// Whether the dead letter had already been redriven. If so, `call` is the ID from that redrive.
+	Duplicate     bool `protobuf:"varint,4,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3744,8 +3924,9 @@ func (x *Redriven) GetDuplicate() bool {
 }
 
 type DropDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"` // at most 256
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 dead letters.
+	Ids           []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3788,8 +3969,9 @@ func (x *DropDeadRequest) GetIds() []string {
 }
 
 type DropDeadResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Dropped       []string               `protobuf:"bytes,1,rep,name=dropped,proto3" json:"dropped,omitempty"` // those that were dead letters
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The requested IDs that were dead letters and have been deleted.
+	Dropped       []string `protobuf:"bytes,1,rep,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3832,24 +4014,38 @@ func (x *DropDeadResponse) GetDropped() []string {
 }
 
 type ListCallsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	States        []string               `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
-	Unfinished    bool                   `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
-	Ascend        bool                   `protobuf:"varint,4,opt,name=ascend,proto3" json:"ascend,omitempty"`
-	Tracking      string                 `protobuf:"bytes,5,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Rows          int32                  `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`                           // a page; default 10, at most 1,000
-	Page          int32                  `protobuf:"varint,7,opt,name=page,proto3" json:"page,omitempty"`                           // from 1
-	PageToken     string                 `protobuf:"bytes,8,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"` // in place of page
-	Results       bool                   `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`                     // with results
-	After         []*Position            `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
-	Workflows     bool                   `protobuf:"varint,11,opt,name=workflows,proto3" json:"workflows,omitempty"`            // only workflows, in place of a socket's calls
-	Sight         *Sight                 `protobuf:"bytes,12,opt,name=sight,proto3" json:"sight,omitempty"`                     // nodes fill it in: what a client sends is ignored
-	Awaiting      bool                   `protobuf:"varint,13,opt,name=awaiting,proto3" json:"awaiting,omitempty"`              // only workflows that wait for somebody's answer
-	Since         int64                  `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`                    // only calls received since then: microseconds since 1970, UTC
-	Until         int64                  `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`                    // newest first: begin with those received before, likewise; 0: with the last. total has the later ones too
-	NoTotal       bool                   `protobuf:"varint,16,opt,name=no_total,json=noTotal,proto3" json:"no_total,omitempty"` // total may be left 0: counting the calls of a run reads its whole index
-	Name          string                 `protobuf:"bytes,17,opt,name=name,proto3" json:"name,omitempty"`                       // in place of socket: calls of every socket or queue that has or had this name; with workflows: those of this name
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Socket     string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	States     []string               `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
+	Unfinished bool                   `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	Ascend     bool                   `protobuf:"varint,4,opt,name=ascend,proto3" json:"ascend,omitempty"`
+	Tracking   string                 `protobuf:"bytes,5,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// The page size. The default is 10 and the maximum is 1,000.
+	Rows int32 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The page number, starting at 1.
+	Page int32 `protobuf:"varint,7,opt,name=page,proto3" json:"page,omitempty"`
+	// The token of the page to return. Use instead of `page`.
+	PageToken string `protobuf:"bytes,8,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, includes results.
+	Results bool        `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`
+	After   []*Position `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
+	// If true, lists only workflows instead of a socket's calls.
+	Workflows bool `protobuf:"varint,11,opt,name=workflows,proto3" json:"workflows,omitempty"`
+	// Set by nodes. A value sent by a client is ignored.
+	Sight *Sight `protobuf:"bytes,12,opt,name=sight,proto3" json:"sight,omitempty"`
+	// If true, lists only workflows that are waiting for an answer to an event.
+	Awaiting bool `protobuf:"varint,13,opt,name=awaiting,proto3" json:"awaiting,omitempty"`
+	// Lists only calls received since this time, in Unix microseconds.
+	Since int64 `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`
+	// When listing newest first, starts with the calls received before this time, in Unix
+	// microseconds. If 0, starts with the newest call. `total` still counts later calls.
+	Until int64 `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`
+	// If true, the server may leave `total` at 0. Counting the calls of a run reads the run's whole
+	// index.
+	NoTotal bool `protobuf:"varint,16,opt,name=no_total,json=noTotal,proto3" json:"no_total,omitempty"`
+	// Lists the calls of every socket or queue that has or had this name. Use instead of `socket`.
+	// With `workflows`, lists the workflows with this name.
+	Name          string `protobuf:"bytes,17,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4003,16 +4199,21 @@ func (x *ListCallsRequest) GetName() string {
 	return ""
 }
 
-// Sight is what somebody may see of the calls who may not see all.
+// The calls that are visible to a user who lacks permission to read all calls.
 type Sight struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Owner   string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`     // those of this user
-	Since   int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // received since then: microseconds since 1970, UTC
-	Sockets []string               `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // and all of these: ids
-	// In place of owner, when a token or a revoked permission limits which of their own calls a
-	// user may read. Nodes of an earlier release ignore both fields, and so show fewer calls.
-	LimitedOwner   string   `protobuf:"bytes,4,opt,name=limited_owner,json=limitedOwner,proto3" json:"limited_owner,omitempty"`
-	LimitedSockets []string `protobuf:"bytes,5,rep,name=limited_sockets,json=limitedSockets,proto3" json:"limited_sockets,omitempty"` // ids of the sockets whose calls limited_owner may read
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Calls owned by this user are visible.
+	Owner string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Limits the owner's visible calls to those received since this time, in Unix microseconds.
+	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	// The IDs of sockets whose calls are all visible.
+	Sockets []string `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"`
+	// Replaces `owner` when a token or a revoked permission limits which of their own calls a user
+	// can read. Nodes of an earlier release ignore this field and `limitedSockets`, and so return
+	// fewer calls.
+	LimitedOwner string `protobuf:"bytes,4,opt,name=limited_owner,json=limitedOwner,proto3" json:"limited_owner,omitempty"`
+	// The IDs of the sockets whose calls `limitedOwner` can read.
+	LimitedSockets []string `protobuf:"bytes,5,rep,name=limited_sockets,json=limitedSockets,proto3" json:"limited_sockets,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4088,8 +4289,12 @@ type ListCallsResponse struct {
 	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	AsOf          []*Position            `protobuf:"bytes,4,rep,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
-	AtGates       int64                  `protobuf:"varint,5,opt,name=at_gates,json=atGates,proto3" json:"at_gates,omitempty"`    // messages that wait at gates and would match: they are no calls yet; at most 1,000 of a partition are counted
-	UnderWay      int64                  `protobuf:"varint,6,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"` // of unfinished calls of a run: messages that are on their way to another partition, and will be calls there
+	// The number of matching messages that are waiting at gates and are not calls yet. At most 1,000
+	// are counted in each partition.
+	AtGates int64 `protobuf:"varint,5,opt,name=at_gates,json=atGates,proto3" json:"at_gates,omitempty"`
+	// When listing a run's unfinished calls, the number of messages in transit to another partition,
+	// where they will become calls.
+	UnderWay      int64 `protobuf:"varint,6,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4168,19 +4373,27 @@ func (x *ListCallsResponse) GetUnderWay() int64 {
 
 type FindCallsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Part of an id, a name, an error's type or message, a result or an argument, letters
-	// in any case. Values over 256 KiB are not looked into.
-	Text          string   `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Type          string   `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // of the error: an exception's class or a base of it, with its module or without
-	Since         int64    `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`  // received since then: microseconds since 1970, UTC
-	Until         int64    `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`  // received before, likewise; 0: now
-	Socket        string   `protobuf:"bytes,5,opt,name=socket,proto3" json:"socket,omitempty"` // name or id
-	States        []string `protobuf:"bytes,6,rep,name=states,proto3" json:"states,omitempty"`
-	Unfinished    bool     `protobuf:"varint,7,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
-	Tracking      string   `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Rows          int32    `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"` // a page; default 10, at most 100
-	PageToken     string   `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Key           string   `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"` // only the calls that a client sent with this key, at once; the other fields are ignored
+	// A case-insensitive substring to find in IDs, names, error types, error messages, results and
+	// arguments. Values larger than 256 KiB are not searched.
+	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// Filters by error type. Matches an exception's class or one of its base classes, with or without
+	// the module name.
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// Matches only calls received since this time, in Unix microseconds.
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// Matches only calls received before this time, in Unix microseconds. Defaults to now.
+	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// The socket's name or ID.
+	Socket     string   `protobuf:"bytes,5,opt,name=socket,proto3" json:"socket,omitempty"`
+	States     []string `protobuf:"bytes,6,rep,name=states,proto3" json:"states,omitempty"`
+	Unfinished bool     `protobuf:"varint,7,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	Tracking   string   `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// The page size. The default is 10 and the maximum is 100.
+	Rows      int32  `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
+	PageToken string `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Looks up the calls submitted with this idempotency key, without a scan. All other fields are
+	// ignored.
+	Key           string `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4293,12 +4506,19 @@ func (x *FindCallsRequest) GetKey() string {
 }
 
 type FindCallsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Calls         []*CallInfo            `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`                                        // with results
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // where to go on, with none found too; empty: all have been looked at
-	Looked        int64                  `protobuf:"varint,3,opt,name=looked,proto3" json:"looked,omitempty"`                                     // calls that were looked at for this page
-	Total         int64                  `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`                                       // calls that there are, of this socket and in these states: as many may have to be looked at
-	Reached       int64                  `protobuf:"varint,5,opt,name=reached,proto3" json:"reached,omitempty"`                                   // all that were received since then have been looked at: microseconds since 1970, UTC
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The matching calls, including their results.
+	Calls []*CallInfo `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	// The token for continuing the search. It can be set even if this page has no matches. Empty when
+	// all calls have been searched.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The number of calls searched for this page.
+	Looked int64 `protobuf:"varint,3,opt,name=looked,proto3" json:"looked,omitempty"`
+	// The number of calls that match the socket and state filters, which is the maximum number to
+	// search.
+	Total int64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	// All calls received since this time, in Unix microseconds, have been searched.
+	Reached       int64 `protobuf:"varint,5,opt,name=reached,proto3" json:"reached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4413,15 +4633,22 @@ func (x *CreateRequest) GetObject() *Object {
 }
 
 type UpdateRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // name or id
-	Object        *Object                `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
-	Fields        []string               `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"` // e.g. "processor.concurrency"
-	Expect        uint64                 `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
-	Grace         int64                  `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"`                                   // of a node that this disables: milliseconds that calls may still run there, at most a week; 0: 10 s
-	ExpectCode    *string                `protobuf:"bytes,20,opt,name=expect_code,json=expectCode,proto3,oneof" json:"expect_code,omitempty"` // of a task: CONFLICT unless this text is in the place of its function; empty: unless none is
-	OldPassword   string                 `protobuf:"bytes,21,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`    // the current password, when users change their own
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	// The object's name or ID.
+	Name   string  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Object *Object `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
+	// The fields to update, such as `processor.concurrency`.
+	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
+	Expect uint64   `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
+	// When disabling a node, how long its calls can continue to run, in milliseconds. The default is
+	// 10 seconds and the maximum is one week.
+	Grace int64 `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"`
+	// For a task, the expected code override. The request fails with CONFLICT if the current override
+	// differs. An empty string expects no override.
+	ExpectCode *string `protobuf:"bytes,20,opt,name=expect_code,json=expectCode,proto3,oneof" json:"expect_code,omitempty"`
+	// The current password, for users who change their own password.
+	OldPassword   string `protobuf:"bytes,21,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4513,11 +4740,12 @@ func (x *UpdateRequest) GetOldPassword() string {
 }
 
 type DeleteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Force         bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
-	NewOwner      string                 `protobuf:"bytes,4,opt,name=new_owner,json=newOwner,proto3" json:"new_owner,omitempty"` // of a user: name of the user who gets the deleted user's objects
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Force bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	// When deleting a user, the name of the user who takes ownership of their objects.
+	NewOwner      string `protobuf:"bytes,4,opt,name=new_owner,json=newOwner,proto3" json:"new_owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4581,10 +4809,11 @@ func (x *DeleteRequest) GetNewOwner() string {
 }
 
 type GetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // name or id
-	After         *Position              `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	// The object's name or ID.
+	Name          string    `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	After         *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4644,16 +4873,24 @@ type ObjectResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Object   *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Position *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	Pending  bool                   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"` // recorded, but not yet in force everywhere
-	Objects  []*Object              `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`  // others that came with it
-	Held     int64                  `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`       // calls that a socket or queue holds, in Get
-	Related  []*Object              `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`  // e.g. a processor's deployments, in Get
-	Gate     *Gate                  `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`        // of a socket, in Get
-	// Of a processor, in Get and Watch: why it has no slots (no_cpu, node_gone, node_down, node_drained,
-	// scheduler, labels, memory, apart), or update_failed; empty: none of these.
-	Cause         string   `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
-	HeldBytes     int64    `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"` // of the arguments of those held calls that are queued, in Get
-	Cancelled     []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`                   // in Delete of a user: ids of the workflows that were cancelled
+	// Whether the change is recorded but has not yet taken effect everywhere.
+	Pending bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
+	// Other objects affected by the change, such as a processor's tasks.
+	Objects []*Object `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`
+	// The number of calls that a socket or queue holds. Set by Get.
+	Held int64 `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`
+	// Related objects, such as a processor's deployments. Set by Get.
+	Related []*Object `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`
+	// A socket's gate. Set by Get.
+	Gate *Gate `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`
+	// Why a processor has no slots (`no_cpu`, `node_gone`, `node_down`, `node_drained`, `scheduler`,
+	// `labels`, `memory` or `apart`), or `update_failed`. Empty if none of these applies. Set by Get
+	// and Watch.
+	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The total size in bytes of the arguments of the held calls that are queued. Set by Get.
+	HeldBytes int64 `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"`
+	// The IDs of the workflows that were cancelled by deleting a user. Set by Delete.
+	Cancelled     []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4759,12 +4996,13 @@ func (x *ObjectResponse) GetCancelled() []string {
 }
 
 type ListRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Rows          int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
-	PageToken     string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Filter        string                 `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"` // "processor=NAME", "status=running", …
-	After         *Position              `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Kind      Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	Rows      int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	PageToken string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// A filter, such as `processor=NAME` or `status=running`.
+	Filter        string    `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
+	After         *Position `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4903,9 +5141,11 @@ func (x *ListResponse) GetAsOf() *Position {
 }
 
 type ControlRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
-	Action        string                 `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`       // start, stop, pause, resume, restart
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// One of `start`, `stop`, `pause`, `resume` or `restart`.
+	Action        string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4957,9 +5197,9 @@ func (x *ControlRequest) GetAction() string {
 type InspectRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Processor *Processor             `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
-	// Name or id of a processor that there is: its module is read, at the commit or branch of
-	// processor, or else at the tip of its own branch. The answer has what the repository holds,
-	// without texts put in the place of functions.
+	// The name or ID of an existing processor whose module to read. The module is read at the commit
+	// or branch set in `processor`, or otherwise at the tip of the existing processor's branch. The
+	// response shows the repository's code without overrides.
 	Of            string `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5062,9 +5302,11 @@ func (x *InspectResponse) GetFunctions() []*Function {
 }
 
 type ListSchedulesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name or id; empty: all
-	Next          int32                  `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`    // how many of the next ticks to tell; 0: one, at most 100
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID. If empty, lists all schedules.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The number of upcoming ticks to return. The default is 1 and the maximum is 100.
+	Next          int32 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5114,8 +5356,9 @@ func (x *ListSchedulesRequest) GetNext() int32 {
 }
 
 type ListSchedulesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Schedules     []*ScheduleInfo        `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"` // by the names of their sockets
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The schedules, sorted by socket name.
+	Schedules     []*ScheduleInfo `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5157,25 +5400,38 @@ func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
 	return nil
 }
 
-// ScheduleInfo is a schedule as people see it.
+// The settings and state of a schedule.
 type ScheduleInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // CRON or INTERVAL
-	Cron          string                 `protobuf:"bytes,3,opt,name=cron,proto3" json:"cron,omitempty"`
-	Timezone      string                 `protobuf:"bytes,4,opt,name=timezone,proto3" json:"timezone,omitempty"`
-	Interval      int64                  `protobuf:"varint,5,opt,name=interval,proto3" json:"interval,omitempty"` // milliseconds
-	Missed        string                 `protobuf:"bytes,6,opt,name=missed,proto3" json:"missed,omitempty"`
-	Overlap       string                 `protobuf:"bytes,7,opt,name=overlap,proto3" json:"overlap,omitempty"`
-	Data          string                 `protobuf:"bytes,8,opt,name=data,proto3" json:"data,omitempty"`
-	State         string                 `protobuf:"bytes,9,opt,name=state,proto3" json:"state,omitempty"`        // on, paused, or off: neither scheduled nor does its processor beat
-	Since         int64                  `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`      // microseconds since 1970, UTC: when it was turned on, or its times changed
-	Last          int64                  `protobuf:"varint,11,opt,name=last,proto3" json:"last,omitempty"`        // microseconds since 1970, UTC: nominal time of the last tick; 0: none
-	Next          []int64                `protobuf:"varint,12,rep,packed,name=next,proto3" json:"next,omitempty"` // microseconds since 1970, UTC
-	Calls         uint64                 `protobuf:"varint,13,opt,name=calls,proto3" json:"calls,omitempty"`      // how many ticks have made a call
-	Skipped       uint64                 `protobuf:"varint,14,opt,name=skipped,proto3" json:"skipped,omitempty"`  // how many have made none
-	Reason        string                 `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`     // why the last one has made none
-	Misfit        string                 `protobuf:"bytes,16,opt,name=misfit,proto3" json:"misfit,omitempty"`     // why no tick can go well: the function as it is now does not take the data
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// `CRON` or `INTERVAL`.
+	Type     string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Cron     string `protobuf:"bytes,3,opt,name=cron,proto3" json:"cron,omitempty"`
+	Timezone string `protobuf:"bytes,4,opt,name=timezone,proto3" json:"timezone,omitempty"`
+	// The interval in milliseconds.
+	Interval int64  `protobuf:"varint,5,opt,name=interval,proto3" json:"interval,omitempty"`
+	Missed   string `protobuf:"bytes,6,opt,name=missed,proto3" json:"missed,omitempty"`
+	Overlap  string `protobuf:"bytes,7,opt,name=overlap,proto3" json:"overlap,omitempty"`
+	Data     string `protobuf:"bytes,8,opt,name=data,proto3" json:"data,omitempty"`
+	// One of `on`, `paused` or `off`. A schedule is off if neither the socket's `scheduled` nor the
+	// processor's `beat` is set.
+	State string `protobuf:"bytes,9,opt,name=state,proto3" json:"state,omitempty"`
+	// When the schedule was enabled or its timing last changed, in Unix microseconds.
+	Since int64 `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`
+	// The scheduled time of the last tick, in Unix microseconds, or 0 if there has been none.
+	Last int64 `protobuf:"varint,11,opt,name=last,proto3" json:"last,omitempty"`
+	// The times of upcoming ticks, in Unix microseconds.
+	Next []int64 `protobuf:"varint,12,rep,packed,name=next,proto3" json:"next,omitempty"`
+	// The number of ticks that created a call.
+	Calls uint64 `protobuf:"varint,13,opt,name=calls,proto3" json:"calls,omitempty"`
+	// The number of ticks that did not create a call.
+	Skipped uint64 `protobuf:"varint,14,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// Why the last tick did not create a call. Empty if it created one.
+	Reason string `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Why the current version of the function does not accept the schedule's data. While this is set,
+	// no tick can succeed.
+	Misfit        string `protobuf:"bytes,16,opt,name=misfit,proto3" json:"misfit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5322,24 +5578,38 @@ func (x *ScheduleInfo) GetMisfit() string {
 	return ""
 }
 
-// TopologyRequest chooses sockets: those for which all holds that is given.
+// Selects the sockets that match all of the specified filters.
 type TopologyRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Around    string                 `protobuf:"bytes,1,opt,name=around,proto3" json:"around,omitempty"`       // a socket, name or id, and those that at most depth plugs lead to or from
-	Depth     int32                  `protobuf:"varint,2,opt,name=depth,proto3" json:"depth,omitempty"`        // 1 to 16; 0: 2
-	Processor string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
-	Queue     string                 `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`         // name or id
-	Text      string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`           // part of their names
-	Waiting   bool                   `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`    // only those where something waits, the one that has waited for the longest first
-	Rows      int32                  `protobuf:"varint,7,opt,name=rows,proto3" json:"rows,omitempty"`          // at most so many sockets, 1 to 300; 0: 300
-	// Of more sockets than rows, those that matter, and not the first by name: those in trouble, what
-	// is plugged to them, and the busiest. Not with waiting, which chooses by itself.
-	Weighed       bool     `protobuf:"varint,8,opt,name=weighed,proto3" json:"weighed,omitempty"`
-	Keep          []string `protobuf:"bytes,9,rep,name=keep,proto3" json:"keep,omitempty"`                                // with weighed: ids of sockets that are among them in any case, so that a picture stays
-	Connected     bool     `protobuf:"varint,10,opt,name=connected,proto3" json:"connected,omitempty"`                    // with around: all that plugs connect with it, whatever the depth
-	Rates         bool     `protobuf:"varint,11,opt,name=rates,proto3" json:"rates,omitempty"`                            // with what ended lately, for which every node is asked
-	View          string   `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`                               // with the places that sockets have in this view
-	RoutingKey    string   `protobuf:"bytes,13,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // with queue: only those that take what is published with this key
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Selects the socket with this name or ID, and the sockets within `depth` plugs of it in either
+	// direction.
+	Around string `protobuf:"bytes,1,opt,name=around,proto3" json:"around,omitempty"`
+	// The maximum distance from `around`, from 1 to 16. Defaults to 2.
+	Depth int32 `protobuf:"varint,2,opt,name=depth,proto3" json:"depth,omitempty"`
+	// Filters by processor name or ID.
+	Processor string `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"`
+	// Filters by queue name or ID.
+	Queue string `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`
+	// Filters by a substring of the socket's name.
+	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	// If true, selects only sockets with waiting calls or messages, longest wait first.
+	Waiting bool `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// The maximum number of sockets, from 1 to 300. Defaults to 300.
+	Rows int32 `protobuf:"varint,7,opt,name=rows,proto3" json:"rows,omitempty"`
+	// If true and more than `rows` sockets match, selects by importance instead of by name. This
+	// prefers sockets with problems, the sockets connected to them, and the busiest sockets. It does
+	// not apply with `waiting`, which has its own order.
+	Weighed bool `protobuf:"varint,8,opt,name=weighed,proto3" json:"weighed,omitempty"`
+	// With `weighed`, the IDs of sockets to always include, so that a displayed graph stays stable.
+	Keep []string `protobuf:"bytes,9,rep,name=keep,proto3" json:"keep,omitempty"`
+	// With `around`, selects all connected sockets regardless of `depth`.
+	Connected bool `protobuf:"varint,10,opt,name=connected,proto3" json:"connected,omitempty"`
+	// If true, includes recent completion rates. This queries every node.
+	Rates bool `protobuf:"varint,11,opt,name=rates,proto3" json:"rates,omitempty"`
+	// Includes the positions of the sockets in this view.
+	View string `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
+	// With `queue`, selects only the sockets that match this routing key.
+	RoutingKey    string `protobuf:"bytes,13,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5466,10 +5736,13 @@ func (x *TopologyRequest) GetRoutingKey() string {
 }
 
 type TopologyResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sockets       []*FlowSocket          `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // by name, unless asked otherwise
-	Plugs         []*FlowPlug            `protobuf:"bytes,2,rep,name=plugs,proto3" json:"plugs,omitempty"`     // between these
-	Total         int64                  `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`    // sockets that were chosen: those over rows are left out
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The selected sockets, sorted by name by default.
+	Sockets []*FlowSocket `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"`
+	// The plugs between the returned sockets.
+	Plugs []*FlowPlug `protobuf:"bytes,2,rep,name=plugs,proto3" json:"plugs,omitempty"`
+	// The number of matching sockets, including those omitted because of `rows`.
+	Total         int64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5525,27 +5798,44 @@ func (x *TopologyResponse) GetTotal() int64 {
 	return 0
 }
 
-// FlowSocket is a socket as it stands in the flow.
+// A socket in the data-flow graph.
 type FlowSocket struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Processor      string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // name
-	Queue          string                 `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`         // name
-	Function       string                 `protobuf:"bytes,5,opt,name=function,proto3" json:"function,omitempty"`
-	Arguments      []string               `protobuf:"bytes,6,rep,name=arguments,proto3" json:"arguments,omitempty"`                                     // of its function, in their order
-	Status         string                 `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`                                           // of its processor
-	MaxLength      int64                  `protobuf:"varint,8,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`                   // calls that its mailbox may hold; 0: no bound
-	Schedule       string                 `protobuf:"bytes,9,opt,name=schedule,proto3" json:"schedule,omitempty"`                                       // its cron line, or interval as 5m0s; empty: none runs
-	Figures        *SocketFigures         `protobuf:"bytes,10,opt,name=figures,proto3" json:"figures,omitempty"`                                        // absent: its partition gives no answer
-	Oldest         *Explanation           `protobuf:"bytes,11,opt,name=oldest,proto3" json:"oldest,omitempty"`                                          // why its oldest call waits, or what its gate misses; absent: nothing waits
-	Inputs         []*GateInput           `protobuf:"bytes,12,rep,name=inputs,proto3" json:"inputs,omitempty"`                                          // of its gate, if that holds something: without the arrivals
-	Place          *Point                 `protobuf:"bytes,13,opt,name=place,proto3" json:"place,omitempty"`                                            // absent: nobody has placed it in this view
-	Rate           *float64               `protobuf:"fixed64,14,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                                      // calls that ended in a second, over the last ten; absent: not asked for, or a node did not tell
-	QueueType      string                 `protobuf:"bytes,15,opt,name=queue_type,json=queueType,proto3" json:"queue_type,omitempty"`                   // direct, topic or fanout
-	Binding        string                 `protobuf:"bytes,16,opt,name=binding,proto3" json:"binding,omitempty"`                                        // what it takes of its queue; empty: its name
-	TakesAny       bool                   `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`                     // its function has **kwargs, so a plug may fill any name
-	MaxLengthBytes int64                  `protobuf:"varint,18,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"` // bytes that its mailbox may hold; 0: no bound
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The processor's name.
+	Processor string `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The queue's name.
+	Queue    string `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`
+	Function string `protobuf:"bytes,5,opt,name=function,proto3" json:"function,omitempty"`
+	// The function's arguments, in order.
+	Arguments []string `protobuf:"bytes,6,rep,name=arguments,proto3" json:"arguments,omitempty"`
+	// The processor's status.
+	Status string `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`
+	// The maximum number of calls in the mailbox. If 0, there is no limit.
+	MaxLength int64 `protobuf:"varint,8,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	// The cron expression, or an interval such as `5m0s`. Empty if no schedule is active.
+	Schedule string `protobuf:"bytes,9,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	// The socket's metrics. Unset if its partition did not respond.
+	Figures *SocketFigures `protobuf:"bytes,10,opt,name=figures,proto3" json:"figures,omitempty"`
+	// Why the oldest call is waiting, or which inputs the gate is missing. Unset if nothing is
+	// waiting.
+	Oldest *Explanation `protobuf:"bytes,11,opt,name=oldest,proto3" json:"oldest,omitempty"`
+	// The gate's inputs, without their messages. Set only if the gate holds messages.
+	Inputs []*GateInput `protobuf:"bytes,12,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	// The socket's position in the requested view. Unset if no position has been saved.
+	Place *Point `protobuf:"bytes,13,opt,name=place,proto3" json:"place,omitempty"`
+	// Calls completed per second over the last ten seconds. Unset if rates were not requested or a
+	// node did not report them.
+	Rate *float64 `protobuf:"fixed64,14,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
+	// One of `direct`, `topic` or `fanout`.
+	QueueType string `protobuf:"bytes,15,opt,name=queue_type,json=queueType,proto3" json:"queue_type,omitempty"`
+	// The routing key or pattern that binds the socket to its queue. Defaults to the socket's name.
+	Binding string `protobuf:"bytes,16,opt,name=binding,proto3" json:"binding,omitempty"`
+	// Whether the function has `**kwargs`, so that a plug can target any argument name.
+	TakesAny bool `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`
+	// The maximum size of the mailbox in bytes. If 0, there is no limit.
+	MaxLengthBytes int64 `protobuf:"varint,18,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5707,12 +5997,15 @@ func (x *FlowSocket) GetMaxLengthBytes() int64 {
 }
 
 type SocketFigures struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Queued        int64                  `protobuf:"varint,1,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running       int64                  `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
-	Ended         int64                  `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`                                // of those that are kept
-	AtGate        int64                  `protobuf:"varint,4,opt,name=at_gate,json=atGate,proto3" json:"at_gate,omitempty"`                // messages
-	QueuedBytes   int64                  `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"` // of the arguments of the queued calls
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Queued  int64                  `protobuf:"varint,1,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running int64                  `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
+	// The number of completed calls that are still retained.
+	Ended int64 `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
+	// The number of messages waiting at the gate.
+	AtGate int64 `protobuf:"varint,4,opt,name=at_gate,json=atGate,proto3" json:"at_gate,omitempty"`
+	// The total size in bytes of the arguments of queued calls.
+	QueuedBytes   int64 `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5782,14 +6075,18 @@ func (x *SocketFigures) GetQueuedBytes() int64 {
 	return 0
 }
 
-// FlowPlug is a plug between two sockets of the answer.
+// A plug between two sockets in the response.
 type FlowPlug struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`         // RESULT or ERROR
-	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`     // name
-	Target        string                 `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`     // name
-	Argument      string                 `protobuf:"bytes,5,opt,name=argument,proto3" json:"argument,omitempty"` // that it fills; empty: the first
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// `RESULT` or `ERROR`.
+	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	// The source socket's name.
+	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	// The target socket's name.
+	Target string `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`
+	// The argument that receives the value. Defaults to the first argument.
+	Argument      string `protobuf:"bytes,5,opt,name=argument,proto3" json:"argument,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5896,24 +6193,32 @@ func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
 }
 
 type NetworkInfo struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	NetworkId       string                 `protobuf:"bytes,1,opt,name=network_id,json=networkId,proto3" json:"network_id,omitempty"`
-	Name            string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Nodes           []*Object              `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Groups          []*GroupInfo           `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
-	LossesTolerated int32                  `protobuf:"varint,5,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"` // node losses the network survives now
-	Version         string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
-	Cpus            int32                  `protobuf:"varint,7,opt,name=cpus,proto3" json:"cpus,omitempty"`
-	CpusUsed        int32                  `protobuf:"varint,8,opt,name=cpus_used,json=cpusUsed,proto3" json:"cpus_used,omitempty"`
-	SeenBy          string                 `protobuf:"bytes,9,opt,name=seen_by,json=seenBy,proto3" json:"seen_by,omitempty"` // name of the node that answers: what follows is as it sees it
-	Unreachable     []string               `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`    // names of nodes that should be up and do not answer
-	// Milliseconds since that node was last in touch with the leader of the meta
-	// group, from which it has the nodes; 0: it is.
-	Age           int64  `protobuf:"varint,11,opt,name=age,proto3" json:"age,omitempty"`
-	FeatureLevel  uint32 `protobuf:"varint,12,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // what its nodes may make use of: raised once all their builds support more
-	Paused        bool   `protobuf:"varint,13,opt,name=paused,proto3" json:"paused,omitempty"`                                 // nothing runs until it is resumed
-	BackupAt      int64  `protobuf:"varint,14,opt,name=backup_at,json=backupAt,proto3" json:"backup_at,omitempty"`             // microseconds since 1970, UTC: when the last backup began that was kept; 0: there was none
-	LevelDue      int64  `protobuf:"varint,15,opt,name=level_due,json=levelDue,proto3" json:"level_due,omitempty"`             // microseconds since 1970, UTC: when the feature level rises by itself; 0: nothing is due
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	NetworkId string                 `protobuf:"bytes,1,opt,name=network_id,json=networkId,proto3" json:"network_id,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Nodes     []*Object              `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Groups    []*GroupInfo           `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The number of node failures that the network can currently tolerate.
+	LossesTolerated int32  `protobuf:"varint,5,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"`
+	Version         string `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
+	Cpus            int32  `protobuf:"varint,7,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	CpusUsed        int32  `protobuf:"varint,8,opt,name=cpus_used,json=cpusUsed,proto3" json:"cpus_used,omitempty"`
+	// The name of the responding node. The following fields reflect that node's view.
+	SeenBy string `protobuf:"bytes,9,opt,name=seen_by,json=seenBy,proto3" json:"seen_by,omitempty"`
+	// The names of nodes that should be up but are not responding.
+	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// Milliseconds since the responding node last had contact with the leader of the meta group,
+	// which supplies the node list. 0 if it is in contact now.
+	Age int64 `protobuf:"varint,11,opt,name=age,proto3" json:"age,omitempty"`
+	// The feature level that nodes can use. It is raised after all nodes support a higher level.
+	FeatureLevel uint32 `protobuf:"varint,12,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// Whether the network is paused. Nothing runs until it is resumed.
+	Paused bool `protobuf:"varint,13,opt,name=paused,proto3" json:"paused,omitempty"`
+	// When the latest recorded backup started, in Unix microseconds, or 0 if there is none.
+	BackupAt int64 `protobuf:"varint,14,opt,name=backup_at,json=backupAt,proto3" json:"backup_at,omitempty"`
+	// When the feature level will be raised automatically, in Unix microseconds, or 0 if no increase
+	// is scheduled.
+	LevelDue      int64 `protobuf:"varint,15,opt,name=level_due,json=levelDue,proto3" json:"level_due,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6054,21 +6359,27 @@ func (x *NetworkInfo) GetLevelDue() int64 {
 }
 
 type GroupInfo struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Group           uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`  // 0: meta
-	Leader          string                 `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"` // node name
-	Voters          []string               `protobuf:"bytes,3,rep,name=voters,proto3" json:"voters,omitempty"` // node names
-	Nonvoters       []string               `protobuf:"bytes,4,rep,name=nonvoters,proto3" json:"nonvoters,omitempty"`
-	Applied         uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
-	LossesTolerated int32                  `protobuf:"varint,6,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"`
-	Calls           int64                  `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`
-	Queued          int64                  `protobuf:"varint,8,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running         int64                  `protobuf:"varint,9,opt,name=running,proto3" json:"running,omitempty"`
-	Problem         string                 `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`                                // why the group serves nobody; empty: it serves
-	FeatureLevel    uint32                 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // that it was told
-	Lagging         []string               `protobuf:"bytes,12,rep,name=lagging,proto3" json:"lagging,omitempty"`                                // names of nodes whose replicas do not keep up with the leader
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Raft group's number. Group 0 is the meta group.
+	Group uint32 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	// The name of the leader node.
+	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
+	// The names of the voting nodes.
+	Voters          []string `protobuf:"bytes,3,rep,name=voters,proto3" json:"voters,omitempty"`
+	Nonvoters       []string `protobuf:"bytes,4,rep,name=nonvoters,proto3" json:"nonvoters,omitempty"`
+	Applied         uint64   `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	LossesTolerated int32    `protobuf:"varint,6,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"`
+	Calls           int64    `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`
+	Queued          int64    `protobuf:"varint,8,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running         int64    `protobuf:"varint,9,opt,name=running,proto3" json:"running,omitempty"`
+	// Why the group is unavailable. Empty if it is available.
+	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The feature level that the group has received.
+	FeatureLevel uint32 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// The names of nodes whose replicas are lagging behind the leader.
+	Lagging       []string `protobuf:"bytes,12,rep,name=lagging,proto3" json:"lagging,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GroupInfo) Reset() {
@@ -6229,27 +6540,37 @@ func (x *ExplainRequest) GetId() string {
 	return ""
 }
 
-// Explanation says what a call waits for, or how it ended.
+// Describes what a call is waiting for, or how it completed.
 type Explanation struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Socket string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"` // name
-	State  string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	// One of: ended, gate, retry, rate_limited, processor_deleted, build_failed,
-	// building, paused, stopped, blocked, no_worker, no_cpu, no_slot, host_gone, ordered,
-	// turn, running, leased, starting, no_leader.
-	Cause         string          `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
-	Text          string          `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`      // for people
-	Since         int64           `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"`   // microseconds since 1970, UTC: when it began to wait for this, as far as that is known
-	Until         int64           `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"`   // when it is over, if that is known
-	Behind        string          `protobuf:"bytes,8,opt,name=behind,proto3" json:"behind,omitempty"`  // the call that goes first
-	Ahead         int64           `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`   // calls that go first
-	Plug          string          `protobuf:"bytes,10,opt,name=plug,proto3" json:"plug,omitempty"`     // that leads into what is full
-	Target        string          `protobuf:"bytes,11,opt,name=target,proto3" json:"target,omitempty"` // the socket that is full
-	Node          string          `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
-	Attempt       uint32          `protobuf:"varint,13,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Missing       []string        `protobuf:"bytes,14,rep,name=missing,proto3" json:"missing,omitempty"` // what a gate has not got
-	Sinks         []*SinkProgress `protobuf:"bytes,15,rep,name=sinks,proto3" json:"sinks,omitempty"`     // by name: those that have not got the call, which has ended
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
+	State  string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// One of `ended`, `gate`, `retry`, `rate_limited`, `processor_deleted`, `build_failed`,
+	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
+	// `ordered`, `turn`, `running`, `leased`, `starting` or `no_leader`.
+	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	// A human-readable explanation.
+	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	// When the call started waiting for this cause, in Unix microseconds, if known.
+	Since int64 `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"`
+	// When the wait will end, if known.
+	Until int64 `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"`
+	// The ID of the call that must run first.
+	Behind string `protobuf:"bytes,8,opt,name=behind,proto3" json:"behind,omitempty"`
+	// The number of calls ahead of this one.
+	Ahead int64 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`
+	// The plug that leads to the full socket.
+	Plug string `protobuf:"bytes,10,opt,name=plug,proto3" json:"plug,omitempty"`
+	// The socket that is full.
+	Target  string `protobuf:"bytes,11,opt,name=target,proto3" json:"target,omitempty"`
+	Node    string `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
+	Attempt uint32 `protobuf:"varint,13,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The inputs that the gate is still waiting for.
+	Missing []string `protobuf:"bytes,14,rep,name=missing,proto3" json:"missing,omitempty"`
+	// For a completed call, the sinks that have not received it, by name.
+	Sinks         []*SinkProgress `protobuf:"bytes,15,rep,name=sinks,proto3" json:"sinks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6390,11 +6711,16 @@ func (x *Explanation) GetSinks() []*SinkProgress {
 }
 
 type ListenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // of a socket, a processor or a queue, or QUEUE.PROCESSOR; * or empty: all
-	Channels      []string               `protobuf:"bytes,2,rep,name=channels,proto3" json:"channels,omitempty"` // task, log, output, lifecycle; none: all
-	Tracking      string                 `protobuf:"bytes,3,opt,name=tracking,proto3" json:"tracking,omitempty"` // only calls of this run
-	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`      // microseconds since 1970, UTC: what has happened since, as far as it is kept; 0: from now on
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of a socket, processor or queue, or `QUEUE.PROCESSOR`. If empty or `*`, listens to
+	// all.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Any of `task`, `log`, `output` and `lifecycle`. Defaults to all channels.
+	Channels []string `protobuf:"bytes,2,rep,name=channels,proto3" json:"channels,omitempty"`
+	// Filters by the tracking ID of a run.
+	Tracking string `protobuf:"bytes,3,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// Replays retained events since this time, in Unix microseconds. If 0, streams only new events.
+	Since         int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6457,23 +6783,31 @@ func (x *ListenRequest) GetSince() int64 {
 	return 0
 }
 
-// Notice is one message of a channel.
+// A message on one of the channels of Listen.
 type Notice struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Channel       string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
-	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // task: received, running, postrun; lifecycle: the status; dropped: notices are missing
-	Date          int64                  `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`  // microseconds since 1970, UTC
-	Room          string                 `protobuf:"bytes,4,opt,name=room,proto3" json:"room,omitempty"`   // QUEUE.PROCESSOR
-	Module        string                 `protobuf:"bytes,5,opt,name=module,proto3" json:"module,omitempty"`
-	Task          string                 `protobuf:"bytes,6,opt,name=task,proto3" json:"task,omitempty"` // function
-	Socket        string                 `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
-	Call          string                 `protobuf:"bytes,8,opt,name=call,proto3" json:"call,omitempty"`
-	Tracking      string                 `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Outcome       string                 `protobuf:"bytes,11,opt,name=outcome,proto3" json:"outcome,omitempty"`  // of postrun: finished, failed, cancelled, expired
-	Message       string                 `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"`  // result or error as JSON, or what was printed
-	Dropped       int64                  `protobuf:"varint,13,opt,name=dropped,proto3" json:"dropped,omitempty"` // notices that this listener was too slow for, before this one
-	Node          string                 `protobuf:"bytes,14,opt,name=node,proto3" json:"node,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Channel string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
+	// On the `task` channel, `received`, `running` or `postrun`. On the `lifecycle` channel, the
+	// status. The value `dropped` means that notices were lost.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// The time of the event, in Unix microseconds.
+	Date int64 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`
+	// The queue and processor, as `QUEUE.PROCESSOR`.
+	Room   string `protobuf:"bytes,4,opt,name=room,proto3" json:"room,omitempty"`
+	Module string `protobuf:"bytes,5,opt,name=module,proto3" json:"module,omitempty"`
+	// The function's name.
+	Task     string `protobuf:"bytes,6,opt,name=task,proto3" json:"task,omitempty"`
+	Socket   string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	Call     string `protobuf:"bytes,8,opt,name=call,proto3" json:"call,omitempty"`
+	Tracking string `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	Attempt  uint32 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// For `postrun`, one of `finished`, `failed`, `cancelled` or `expired`.
+	Outcome string `protobuf:"bytes,11,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// The result or error as JSON, or the printed output.
+	Message string `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"`
+	// The number of notices dropped before this one because the listener was too slow.
+	Dropped       int64  `protobuf:"varint,13,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	Node          string `protobuf:"bytes,14,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6607,9 +6941,10 @@ func (x *Notice) GetNode() string {
 }
 
 type LogsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: all that are kept
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The attempt number. If 0, returns all retained attempts.
+	Attempt       uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6763,10 +7098,12 @@ func (x *AttemptLog) GetText() string {
 }
 
 type FollowRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: all, those before this as far as they are kept
-	After         *LogPlace              `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`      // what comes behind this; absent: everything
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The attempt number. If 0, follows all attempts, including earlier ones that are still retained.
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// Resumes after this position. If unset, streams from the beginning.
+	After         *LogPlace `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6822,14 +7159,17 @@ func (x *FollowRequest) GetAfter() *LogPlace {
 	return nil
 }
 
-// LogPiece is a part of what a call's attempts print.
+// A chunk of a call's output.
 type LogPiece struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	Dropped       int64                  `protobuf:"varint,3,opt,name=dropped,proto3" json:"dropped,omitempty"` // bytes before this text that this follower was too slow for
-	Place         *LogPlace              `protobuf:"bytes,4,opt,name=place,proto3" json:"place,omitempty"`      // behind this text: Follow goes on from there, at any node
-	Call          *CallInfo              `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`        // alone in the last piece: the call, which has ended
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Attempt uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Text    string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// The number of bytes dropped before this chunk because the client was too slow.
+	Dropped int64 `protobuf:"varint,3,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// The position after this chunk. Pass it to Follow on any node to resume.
+	Place *LogPlace `protobuf:"bytes,4,opt,name=place,proto3" json:"place,omitempty"`
+	// The completed call. Set only in the last chunk, which has no other fields.
+	Call          *CallInfo `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6899,12 +7239,15 @@ func (x *LogPiece) GetCall() *CallInfo {
 	return nil
 }
 
-// LogPlace is a place in what a call's attempts print.
+// A position in a call's output.
 type LogPlace struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // all before this one is behind it
-	Own           uint64                 `protobuf:"varint,2,opt,name=own,proto3" json:"own,omitempty"`         // bytes that the function printed
-	Others        uint64                 `protobuf:"varint,3,opt,name=others,proto3" json:"others,omitempty"`   // bytes that programs which it ran printed
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The attempt number. The output of all earlier attempts precedes this position.
+	Attempt uint32 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The byte offset in the function's own output.
+	Own uint64 `protobuf:"varint,2,opt,name=own,proto3" json:"own,omitempty"`
+	// The byte offset in the output of the function's subprocesses.
+	Others        uint64 `protobuf:"varint,3,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6962,8 +7305,8 @@ func (x *LogPlace) GetOthers() uint64 {
 
 type BackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What was committed behind these positions, one for each group, and no states;
-	// none: a whole backup.
+	// One log position for each group. If set, the backup contains only the entries committed after
+	// these positions, and no state snapshots. If empty, the backup is a full backup.
 	After         []*Position `protobuf:"bytes,1,rep,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7059,8 +7402,9 @@ func (x *BackupPiece) GetLast() bool {
 }
 
 type BackupKeptRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Began         int64                  `protobuf:"varint,1,opt,name=began,proto3" json:"began,omitempty"` // microseconds since 1970, UTC: as the backup's first line has it
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the backup started, in Unix microseconds, as recorded in the first line of the backup.
+	Began         int64 `protobuf:"varint,1,opt,name=began,proto3" json:"began,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7211,13 +7555,19 @@ func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
 }
 
 type LoginRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"` // name
-	Password      string                 `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
-	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"` // of the token, for those who list them
-	Lifetime      int64                  `protobuf:"varint,4,opt,name=lifetime,proto3" json:"lifetime,omitempty"`      // milliseconds; 0: 90 days
-	Code          string                 `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`               // from AddToken with code, in place of name and password
-	Proof         []byte                 `protobuf:"bytes,6,opt,name=proof,proto3" json:"proof,omitempty"`             // of the network's secret, in place of a password: the user is added as an admin
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The username.
+	User     string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Password string `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
+	// A description of the token, shown in token lists.
+	Description string `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
+	// The token's lifetime in milliseconds. Defaults to 90 days.
+	Lifetime int64 `protobuf:"varint,4,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
+	// A one-time code from AddToken. Use instead of a username and password.
+	Code string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`
+	// Proof that the caller has the network's secret. Use instead of a password. The user is added as
+	// an admin.
+	Proof         []byte `protobuf:"bytes,6,opt,name=proof,proto3" json:"proof,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7294,13 +7644,17 @@ func (x *LoginRequest) GetProof() []byte {
 	return nil
 }
 
-// Credential is a token that was made just now.
+// A newly created token.
 type Credential struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"` // flow_ID_SECRET
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`       // by which it is listed and revoked
-	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`   // name
-	Ends          int64                  `protobuf:"varint,4,opt,name=ends,proto3" json:"ends,omitempty"`  // microseconds since 1970, UTC; 0: never
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The token, in the form `flow_ID_SECRET`.
+	Token string `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	// The ID used to list and revoke the token.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// The username.
+	User string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	// When the token expires, in Unix microseconds, or 0 if it never expires.
+	Ends          int64 `protobuf:"varint,4,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7400,15 +7754,23 @@ func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
 }
 
 type Identity struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"` // name
-	Roles         []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`          // those of its roles included
-	Token         string                 `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`                    // id of the token that came with the request; empty: none did
-	Ends          int64                  `protobuf:"varint,5,opt,name=ends,proto3" json:"ends,omitempty"`                     // of the token: microseconds since 1970, UTC; 0: never
-	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                   // known by the operating system: the user that the node runs as
-	Access        string                 `protobuf:"bytes,7,opt,name=access,proto3" json:"access,omitempty"`                  // of the network: open or closed
-	LoginAt       string                 `protobuf:"bytes,8,opt,name=login_at,json=loginAt,proto3" json:"login_at,omitempty"` // what "flowcli login" takes on another machine; empty: the node serves its own machine alone
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The username.
+	User  string   `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Roles []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
+	// The user's privileges, including those granted through roles.
+	Privileges []string `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`
+	// The ID of the request's token. Empty if the request had no token.
+	Token string `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
+	// When the token expires, in Unix microseconds, or 0 if it never expires.
+	Ends int64 `protobuf:"varint,5,opt,name=ends,proto3" json:"ends,omitempty"`
+	// Whether the operating system identified the caller as the user that runs the node.
+	Local bool `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`
+	// `closed` if the network requires authentication, or `open` if it does not.
+	Access string `protobuf:"bytes,7,opt,name=access,proto3" json:"access,omitempty"`
+	// The address to pass to `flowcli login` on another machine. Empty if the node serves only its
+	// own machine.
+	LoginAt       string `protobuf:"bytes,8,opt,name=login_at,json=loginAt,proto3" json:"login_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7500,10 +7862,13 @@ func (x *Identity) GetLoginAt() string {
 }
 
 type CanRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Right         string                 `protobuf:"bytes,1,opt,name=right,proto3" json:"right,omitempty"` // RUN_TASK
-	On            string                 `protobuf:"bytes,2,opt,name=on,proto3" json:"on,omitempty"`       // name; empty: everything
-	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`   // name; empty: who asks
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The permission to check, such as `RUN_TASK`.
+	Right string `protobuf:"bytes,1,opt,name=right,proto3" json:"right,omitempty"`
+	// The name of the object to check. If empty, checks the permission for all objects.
+	On string `protobuf:"bytes,2,opt,name=on,proto3" json:"on,omitempty"`
+	// The username. Defaults to the caller.
+	User          string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7560,10 +7925,11 @@ func (x *CanRequest) GetUser() string {
 }
 
 type CanResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Allowed       bool                   `protobuf:"varint,1,opt,name=allowed,proto3" json:"allowed,omitempty"`
-	Why           string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
-	Hint          string                 `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"` // the command that would give the right
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Allowed bool                   `protobuf:"varint,1,opt,name=allowed,proto3" json:"allowed,omitempty"`
+	Why     string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	// The command that would grant the permission.
+	Hint          string `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7620,12 +7986,18 @@ func (x *CanResponse) GetHint() string {
 }
 
 type AddTokenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`             // name; empty: who asks
-	Lifetime      int64                  `protobuf:"varint,2,opt,name=lifetime,proto3" json:"lifetime,omitempty"`    // milliseconds; 0: 90 days; negative: for ever
-	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"` // what it is good for; none: all that its user may do
-	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
-	Code          bool                   `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // answer with a code, which Login at the same node exchanges for the token: once, within a minute
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The username. Defaults to the caller.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The token's lifetime in milliseconds. Defaults to 90 days. If negative, the token never
+	// expires.
+	Lifetime int64 `protobuf:"varint,2,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
+	// Restricts the token to these privileges. If empty, the token has all of its user's permissions.
+	Privileges  []string `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`
+	Description string   `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	// If true, returns a one-time code instead of the token. Pass the code to Login on the same node
+	// within one minute to get the token.
+	Code          bool `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7696,9 +8068,10 @@ func (x *AddTokenRequest) GetCode() bool {
 }
 
 type RevokeTokensRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"` // all of this user, by name, in place of ids
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ids   []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Revokes all tokens of the user with this name. Use instead of `ids`.
+	User          string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7748,9 +8121,11 @@ func (x *RevokeTokensRequest) GetUser() string {
 }
 
 type RevokeTokensResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Revoked       []string               `protobuf:"bytes,1,rep,name=revoked,proto3" json:"revoked,omitempty"`         // ids
-	Unconfirmed   []string               `protobuf:"bytes,2,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"` // names of nodes that have not said that they know it
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of the revoked tokens.
+	Revoked []string `protobuf:"bytes,1,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	// The names of nodes that have not confirmed the revocation.
+	Unconfirmed   []string `protobuf:"bytes,2,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7836,13 +8211,19 @@ func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
 }
 
 type CheckClosingResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Visitors      []*Visitor             `protobuf:"bytes,1,rep,name=visitors,proto3" json:"visitors,omitempty"`   // who came without a token, and would need one
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`        // microseconds since 1970, UTC: from then on all nodes that answered have noted visitors
-	Silent        []string               `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`       // names of nodes that did not answer
-	Variables     []*ClosingNote         `protobuf:"bytes,4,rep,name=variables,proto3" json:"variables,omitempty"` // of the nodes, which a processor's functions name and would not inherit
-	Clear         []*ClosingNote         `protobuf:"bytes,5,rep,name=clear,proto3" json:"clear,omitempty"`         // credentials that the log holds in clear
-	Owners        []string               `protobuf:"bytes,6,rep,name=owners,proto3" json:"owners,omitempty"`       // of objects, who would become users
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Clients that connected without a token and would need one.
+	Visitors []*Visitor `protobuf:"bytes,1,rep,name=visitors,proto3" json:"visitors,omitempty"`
+	// The time since which all responding nodes have recorded such clients, in Unix microseconds.
+	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	// The names of nodes that did not respond.
+	Silent []string `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`
+	// Environment variables of the nodes that a processor's functions refer to but would not inherit.
+	Variables []*ClosingNote `protobuf:"bytes,4,rep,name=variables,proto3" json:"variables,omitempty"`
+	// Credentials that are stored in the log in plaintext.
+	Clear []*ClosingNote `protobuf:"bytes,5,rep,name=clear,proto3" json:"clear,omitempty"`
+	// Object owners who would become users.
+	Owners        []string `protobuf:"bytes,6,rep,name=owners,proto3" json:"owners,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7919,13 +8300,15 @@ func (x *CheckClosingResponse) GetOwners() []string {
 	return nil
 }
 
-// Visitor is a client that called a method of an open network without a token.
+// A client that called the API without a token while authentication was disabled.
 type Visitor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"` // as its Flow-User says
-	Method        string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
-	Last          int64                  `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"` // microseconds since 1970, UTC, to about a minute
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// The value of the client's `Flow-User` header.
+	User   string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Method string `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	// When the client was last seen, in Unix microseconds, accurate to about one minute.
+	Last          int64 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7988,11 +8371,12 @@ func (x *Visitor) GetLast() int64 {
 	return 0
 }
 
-// ClosingNote is something about a processor that needs attention before the network is closed.
+// An issue with a processor to resolve before enabling authentication.
 type ClosingNote struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name
-	What          string                 `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	What          string `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8042,13 +8426,18 @@ func (x *ClosingNote) GetWhat() string {
 }
 
 type ListAuditRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`                 // microseconds since 1970, UTC; 0: from the first that is kept
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`                    // only what this one did
-	Kind          Kind                   `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"` // only objects of this kind
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`                    // only objects of this name or id
-	Rows          int32                  `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`                   // 0: 100
-	PageToken     string                 `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Lists only changes since this time, in Unix microseconds. If 0, includes all retained changes.
+	Since int64 `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`
+	// Filters by the user who made the change.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// Filters by object kind.
+	Kind Kind `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	// Filters by object name or ID.
+	Name string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	// The page size. Defaults to 100.
+	Rows          int32  `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
+	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8126,9 +8515,10 @@ func (x *ListAuditRequest) GetPageToken() string {
 }
 
 type ListAuditResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Changes       []*Audited             `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // empty: there are no more
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Changes []*Audited             `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8214,9 +8604,11 @@ func (*RotateRequest) Descriptor() ([]byte, []int) {
 }
 
 type RotateResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []string               `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"` // names of those that have the new secret
-	Away          []string               `protobuf:"bytes,2,rep,name=away,proto3" json:"away,omitempty"`   // names of those that have not: they come back with an invite
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of nodes that have the new secret.
+	Nodes []string `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The names of nodes that do not have the new secret. They need an invite to rejoin.
+	Away          []string `protobuf:"bytes,2,rep,name=away,proto3" json:"away,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8266,8 +8658,9 @@ func (x *RotateResponse) GetAway() []string {
 }
 
 type InviteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Lifetime      int64                  `protobuf:"varint,1,opt,name=lifetime,proto3" json:"lifetime,omitempty"` // milliseconds; 0: an hour
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The invite's lifetime in milliseconds. Defaults to one hour.
+	Lifetime      int64 `protobuf:"varint,1,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8310,9 +8703,11 @@ func (x *InviteRequest) GetLifetime() int64 {
 }
 
 type Invitation struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Invite        string                 `protobuf:"bytes,1,opt,name=invite,proto3" json:"invite,omitempty"` // node --join INVITE
-	Ends          int64                  `protobuf:"varint,2,opt,name=ends,proto3" json:"ends,omitempty"`    // microseconds since 1970, UTC
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The value to pass to the new node's `--join` flag.
+	Invite string `protobuf:"bytes,1,opt,name=invite,proto3" json:"invite,omitempty"`
+	// When the invite expires, in Unix microseconds.
+	Ends          int64 `protobuf:"varint,2,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8362,9 +8757,11 @@ func (x *Invitation) GetEnds() int64 {
 }
 
 type JoinRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ends          int64                  `protobuf:"varint,1,opt,name=ends,proto3" json:"ends,omitempty"`  // as the invite says
-	Proof         []byte                 `protobuf:"bytes,2,opt,name=proof,proto3" json:"proof,omitempty"` // as the invite says
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The expiry time from the invite.
+	Ends int64 `protobuf:"varint,1,opt,name=ends,proto3" json:"ends,omitempty"`
+	// The proof from the invite.
+	Proof         []byte `protobuf:"bytes,2,opt,name=proof,proto3" json:"proof,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8458,9 +8855,11 @@ func (x *JoinResponse) GetSecret() []byte {
 }
 
 type ListSlotsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`           // name or id; empty: all that are up
-	Processor     string                 `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"` // name or id; empty: all
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's name or ID. Defaults to all nodes that are up.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The processor's name or ID. Defaults to all processors.
+	Processor     string `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8510,8 +8909,9 @@ func (x *ListSlotsRequest) GetProcessor() string {
 }
 
 type ListSlotsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*NodeSlots           `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"` // by name
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The nodes, sorted by name.
+	Nodes         []*NodeSlots `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8553,15 +8953,22 @@ func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
 	return nil
 }
 
-// NodeSlots is what the slots of a node do now, as the node itself says.
+// The current state of a node's slots, as reported by that node.
 type NodeSlots struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`    // name
-	Cpus          int32                  `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`   // that it offers
-	Slots         []*SlotInfo            `protobuf:"bytes,3,rep,name=slots,proto3" json:"slots,omitempty"`  // those with a worker or a call
-	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`  // why it did not answer; empty: it did
-	Until         int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"` // microseconds since 1970, UTC: on a node that is disabled, when calls that still run go elsewhere; 0: it is not
-	Fsync         int64                  `protobuf:"varint,6,opt,name=fsync,proto3" json:"fsync,omitempty"` // microseconds that its latest writes to a log took, on average; 0: not known
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's name.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The number of CPUs that the node offers.
+	Cpus int32 `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	// The slots that have a worker or a call.
+	Slots []*SlotInfo `protobuf:"bytes,3,rep,name=slots,proto3" json:"slots,omitempty"`
+	// Why the node did not respond. Empty if it responded.
+	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	// For a disabled node, when its remaining calls will be moved to other nodes, in Unix
+	// microseconds. 0 if the node is enabled.
+	Until int64 `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
+	// The average duration of the node's recent log writes, in microseconds, or 0 if unknown.
+	Fsync         int64 `protobuf:"varint,6,opt,name=fsync,proto3" json:"fsync,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8639,21 +9046,36 @@ func (x *NodeSlots) GetFsync() int64 {
 }
 
 type SlotInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`                 // name
-	Number        int32                  `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                      // of the slot on its node
-	State         string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`                         // busy; lending: its call waits for another's result; idle: it has a CPU that others may take; parked: a worker without one; waiting: for a CPU
-	Place         int32                  `protobuf:"varint,4,opt,name=place,proto3" json:"place,omitempty"`                        // in the line for a CPU: 1 is next; 0: it is not in line
-	Since         int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`                        // microseconds since 1970, UTC: when its state began
-	Process       int32                  `protobuf:"varint,6,opt,name=process,proto3" json:"process,omitempty"`                    // id of its worker; 0: it has none
-	Memory        int64                  `protobuf:"varint,7,opt,name=memory,proto3" json:"memory,omitempty"`                      // bytes that the worker and what it started take
-	Cputime       int64                  `protobuf:"varint,8,opt,name=cputime,proto3" json:"cputime,omitempty"`                    // milliseconds of CPU time that they took
-	Calls         int64                  `protobuf:"varint,9,opt,name=calls,proto3" json:"calls,omitempty"`                        // that the worker has ended
-	CallCpus      int32                  `protobuf:"varint,10,opt,name=call_cpus,json=callCpus,proto3" json:"call_cpus,omitempty"` // thousandths of a CPU that a call takes
-	ProcessorId   string                 `protobuf:"bytes,11,opt,name=processor_id,json=processorId,proto3" json:"processor_id,omitempty"`
-	Call          string                 `protobuf:"bytes,12,opt,name=call,proto3" json:"call,omitempty"`                                   // that waits there for a CPU
-	Cpus          int32                  `protobuf:"varint,13,opt,name=cpus,proto3" json:"cpus,omitempty"`                                  // thousandths of a CPU that are the slot's now: its call takes them, or it keeps them
-	LacksMemory   bool                   `protobuf:"varint,14,opt,name=lacks_memory,json=lacksMemory,proto3" json:"lacks_memory,omitempty"` // it waits, and other workers have the memory that its own may take
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The slot's number on its node.
+	Number int32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// One of `busy`, `lending` (its call is waiting for another call's result), `idle` (it has a CPU
+	// that other slots can take), `parked` (it has a worker but no CPU) or `waiting` (it is waiting
+	// for a CPU).
+	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The slot's position in the queue for a CPU, where 1 is next. 0 if it is not queued.
+	Place int32 `protobuf:"varint,4,opt,name=place,proto3" json:"place,omitempty"`
+	// When the slot entered its current state, in Unix microseconds.
+	Since int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	// The worker's process ID, or 0 if the slot has no worker.
+	Process int32 `protobuf:"varint,6,opt,name=process,proto3" json:"process,omitempty"`
+	// The memory used by the worker and its subprocesses, in bytes.
+	Memory int64 `protobuf:"varint,7,opt,name=memory,proto3" json:"memory,omitempty"`
+	// The CPU time used by the worker and its subprocesses, in milliseconds.
+	Cputime int64 `protobuf:"varint,8,opt,name=cputime,proto3" json:"cputime,omitempty"`
+	// The number of calls that the worker has completed.
+	Calls int64 `protobuf:"varint,9,opt,name=calls,proto3" json:"calls,omitempty"`
+	// The CPU that each call uses, in thousandths of a CPU.
+	CallCpus    int32  `protobuf:"varint,10,opt,name=call_cpus,json=callCpus,proto3" json:"call_cpus,omitempty"`
+	ProcessorId string `protobuf:"bytes,11,opt,name=processor_id,json=processorId,proto3" json:"processor_id,omitempty"`
+	// The call that is waiting for a CPU in this slot.
+	Call string `protobuf:"bytes,12,opt,name=call,proto3" json:"call,omitempty"`
+	// The CPU that the slot currently uses or reserves, in thousandths of a CPU.
+	Cpus int32 `protobuf:"varint,13,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	// Whether the slot is waiting because other workers hold the memory that its worker needs.
+	LacksMemory   bool `protobuf:"varint,14,opt,name=lacks_memory,json=lacksMemory,proto3" json:"lacks_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8787,9 +9209,12 @@ func (x *SlotInfo) GetLacksMemory() bool {
 }
 
 type GetHistoryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name or id; empty: all
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`  // microseconds since 1970, UTC; 0: all that is kept, which is a day
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID. Defaults to all sockets.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The start of the period, in Unix microseconds. If 0, returns all retained history, which covers
+	// one day.
+	Since         int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8838,14 +9263,18 @@ func (x *GetHistoryRequest) GetSince() int64 {
 	return 0
 }
 
-// History is what nodes remember of the calls that ended while they led a partition. A node that
-// starts anew begins anew.
+// Statistics of completed calls. Each node records the calls of the partitions that it leads, and
+// loses its history when it restarts.
 type History struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Minutes       []*Minute              `protobuf:"bytes,1,rep,name=minutes,proto3" json:"minutes,omitempty"` // in which something ended, the oldest first
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // microseconds since 1970, UTC: from here on nothing is missing
-	Silent        []string               `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`   // names of nodes that did not answer: what they remember is missing
-	Rates         *Rates                 `protobuf:"bytes,4,opt,name=rates,proto3" json:"rates,omitempty"`     // only between nodes
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The minutes in which at least one call completed, oldest first.
+	Minutes []*Minute `protobuf:"bytes,1,rep,name=minutes,proto3" json:"minutes,omitempty"`
+	// The time from which the history is complete, in Unix microseconds.
+	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	// The names of nodes that did not respond. Their history is omitted.
+	Silent []string `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`
+	// Used only between nodes.
+	Rates         *Rates `protobuf:"bytes,4,opt,name=rates,proto3" json:"rates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8944,15 +9373,19 @@ func (*GetRatesRequest) Descriptor() ([]byte, []int) {
 	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
-// NetworkRates compares the partitions' counters with what the answering node read when it was asked
-// before, up to ten seconds ago. The first answer has no rates: ask again after a second.
+// Call rates, calculated from the change in the partitions' counters since an earlier request to
+// the same node, up to ten seconds ago. The first response has no rates, so repeat the request
+// after one second.
 type NetworkRates struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Accepted      *float64               `protobuf:"fixed64,1,opt,name=accepted,proto3,oneof" json:"accepted,omitempty"` // calls in a second
-	Ended         *float64               `protobuf:"fixed64,2,opt,name=ended,proto3,oneof" json:"ended,omitempty"`       // calls in a second, however they ended
-	Queued        int64                  `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running       int64                  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	QueuedBytes   int64                  `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"` // of the arguments of the queued calls
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Calls accepted per second.
+	Accepted *float64 `protobuf:"fixed64,1,opt,name=accepted,proto3,oneof" json:"accepted,omitempty"`
+	// Calls completed per second, with any outcome.
+	Ended   *float64 `protobuf:"fixed64,2,opt,name=ended,proto3,oneof" json:"ended,omitempty"`
+	Queued  int64    `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running int64    `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
+	// The total size in bytes of the arguments of queued calls.
+	QueuedBytes   int64 `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9022,16 +9455,22 @@ func (x *NetworkRates) GetQueuedBytes() int64 {
 	return 0
 }
 
-// Minute sums up the calls that ended in a minute.
+// A summary of the calls that completed in one minute.
 type Minute struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // microseconds since 1970, UTC: its beginning
-	Finished      int64                  `protobuf:"varint,2,opt,name=finished,proto3" json:"finished,omitempty"`
-	Failed        int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"` // or expired
-	Cancelled     int64                  `protobuf:"varint,4,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
-	Waited        int64                  `protobuf:"varint,5,opt,name=waited,proto3" json:"waited,omitempty"`     // microseconds from being received to the start of the last attempt, of all that ran
-	Ran           int64                  `protobuf:"varint,6,opt,name=ran,proto3" json:"ran,omitempty"`           // microseconds of the last attempt, of all that ran
-	Attempts      int64                  `protobuf:"varint,7,opt,name=attempts,proto3" json:"attempts,omitempty"` // calls of which these times are
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The start of the minute, in Unix microseconds.
+	At       int64 `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
+	Finished int64 `protobuf:"varint,2,opt,name=finished,proto3" json:"finished,omitempty"`
+	// The number of calls that failed or expired.
+	Failed    int64 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Cancelled int64 `protobuf:"varint,4,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	// The time from receipt to the start of the last attempt, in microseconds, summed over all calls
+	// that ran.
+	Waited int64 `protobuf:"varint,5,opt,name=waited,proto3" json:"waited,omitempty"`
+	// The duration of the last attempt, in microseconds, summed over all calls that ran.
+	Ran int64 `protobuf:"varint,6,opt,name=ran,proto3" json:"ran,omitempty"`
+	// The number of calls included in `waited` and `ran`.
+	Attempts      int64 `protobuf:"varint,7,opt,name=attempts,proto3" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9116,10 +9555,13 @@ func (x *Minute) GetAttempts() int64 {
 }
 
 type ExportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Document      string                 `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"` // only what the document of this name made; empty: all
-	Json          bool                   `protobuf:"varint,2,opt,name=json,proto3" json:"json,omitempty"`        // JSON in place of YAML
-	Names         []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`       // only the objects that have one of these names; empty: all
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Exports only the objects created by the document with this name. If empty, exports all objects.
+	Document string `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	// If true, returns JSON instead of YAML.
+	Json bool `protobuf:"varint,2,opt,name=json,proto3" json:"json,omitempty"`
+	// Exports only the objects with these names. If empty, exports all objects.
+	Names         []string `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9176,10 +9618,11 @@ func (x *ExportRequest) GetNames() []string {
 }
 
 type ExportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Seen          []*Seen                `protobuf:"bytes,2,rep,name=seen,proto3" json:"seen,omitempty"` // of each object in it
-	AsOf          *Position              `protobuf:"bytes,3,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// The version of each exported object.
+	Seen          []*Seen   `protobuf:"bytes,2,rep,name=seen,proto3" json:"seen,omitempty"`
+	AsOf          *Position `protobuf:"bytes,3,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9235,12 +9678,14 @@ func (x *ExportResponse) GetAsOf() *Position {
 	return nil
 }
 
-// Seen is an object as somebody saw it.
+// The version of an object that a client has read.
 type Seen struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Mark          string                 `protobuf:"bytes,3,opt,name=mark,proto3" json:"mark,omitempty"` // changes with what a document says of it; empty: it was not there
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// An opaque value that changes whenever the object's definition in a document changes. Empty if
+	// the object did not exist.
+	Mark          string `protobuf:"bytes,3,opt,name=mark,proto3" json:"mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9297,17 +9742,26 @@ func (x *Seen) GetMark() string {
 }
 
 type ComposeRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Text   string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`      // the document, in YAML or JSON
-	Prune  bool                   `protobuf:"varint,2,opt,name=prune,proto3" json:"prune,omitempty"`   // delete what the document of this name made, and no longer has
-	Force  bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`   // delete what holds calls too: they are cancelled
-	Update bool                   `protobuf:"varint,4,opt,name=update,proto3" json:"update,omitempty"` // read branches again, and roll out what they have got
-	// What was seen of objects that the document names. One that was changed since makes
-	// Apply a conflict; Plan marks it.
-	Seen          []*Seen `protobuf:"bytes,5,rep,name=seen,proto3" json:"seen,omitempty"`
-	Owner         string  `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`  // of what is added
-	Quick         bool    `protobuf:"varint,7,opt,name=quick,proto3" json:"quick,omitempty"` // Plan: read no repositories; what they would refuse is not seen then
-	Read          string  `protobuf:"bytes,8,opt,name=read,proto3" json:"read,omitempty"`    // Plan: only read the repository of this processor; the answer has its commit
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The document, in YAML or JSON.
+	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// If true, deletes objects that were created by a document with the same name and are missing
+	// from this one.
+	Prune bool `protobuf:"varint,2,opt,name=prune,proto3" json:"prune,omitempty"`
+	// If true, also deletes objects that hold calls, and cancels those calls.
+	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	// If true, fetches branches again and rolls out their latest commits.
+	Update bool `protobuf:"varint,4,opt,name=update,proto3" json:"update,omitempty"`
+	// The versions of the document's objects that the caller last read. If an object has changed
+	// since then, Apply fails with a conflict and Plan marks the object.
+	Seen []*Seen `protobuf:"bytes,5,rep,name=seen,proto3" json:"seen,omitempty"`
+	// The owner of new objects.
+	Owner string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	// For Plan, skips reading repositories. Errors that depend on a repository's contents are not
+	// detected.
+	Quick bool `protobuf:"varint,7,opt,name=quick,proto3" json:"quick,omitempty"`
+	// For Plan, reads only the repository of this processor. The response includes its commit.
+	Read          string `protobuf:"bytes,8,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9399,13 +9853,18 @@ func (x *ComposeRequest) GetRead() string {
 }
 
 type ComposePlan struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Document      string                 `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"` // its name
-	Changes       []*ComposeChange       `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`   // in the order in which they are carried out
-	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	Inverse       string                 `protobuf:"bytes,4,opt,name=inverse,proto3" json:"inverse,omitempty"`   // a document that takes the changes back
-	Position      *Position              `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"` // of Apply
-	Pending       bool                   `protobuf:"varint,6,opt,name=pending,proto3" json:"pending,omitempty"`  // of Apply: durable, but not yet in force everywhere
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The document's name.
+	Document string `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	// The changes, in the order in which they are applied.
+	Changes  []*ComposeChange `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	Warnings []string         `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// A document that reverts the changes.
+	Inverse string `protobuf:"bytes,4,opt,name=inverse,proto3" json:"inverse,omitempty"`
+	// The log position of the change. Set by Apply.
+	Position *Position `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the change is durable but has not yet taken effect everywhere. Set by Apply.
+	Pending       bool `protobuf:"varint,6,opt,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9483,15 +9942,21 @@ func (x *ComposePlan) GetPending() bool {
 }
 
 type ComposeChange struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // add, change, remove; left: gone from the document, and deleted only with prune
-	Kind          Kind                   `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Values        []*ComposeValue        `protobuf:"bytes,4,rep,name=values,proto3" json:"values,omitempty"`
-	Mark          string                 `protobuf:"bytes,5,opt,name=mark,proto3" json:"mark,omitempty"`                                       // of the object as it is: for ComposeRequest.seen
-	Conflict      bool                   `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"`                              // somebody has changed it since it was seen
-	Reads         bool                   `protobuf:"varint,7,opt,name=reads,proto3" json:"reads,omitempty"`                                    // its repository is read
-	SameCommitAs  string                 `protobuf:"bytes,8,opt,name=same_commit_as,json=sameCommitAs,proto3" json:"same_commit_as,omitempty"` // with reads: an earlier processor with the same repository and reference, if any
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of `add`, `change`, `remove` or `left`. An object marked `left` is missing from the
+	// document, and is deleted only with `prune`.
+	Action string          `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"`
+	Kind   Kind            `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	Name   string          `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Values []*ComposeValue `protobuf:"bytes,4,rep,name=values,proto3" json:"values,omitempty"`
+	// The object's current version, for use in ComposeRequest.seen.
+	Mark string `protobuf:"bytes,5,opt,name=mark,proto3" json:"mark,omitempty"`
+	// Whether the object has changed since the caller read it.
+	Conflict bool `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"`
+	// Whether the change reads the object's repository.
+	Reads bool `protobuf:"varint,7,opt,name=reads,proto3" json:"reads,omitempty"`
+	// With `reads`, an earlier processor that has the same repository and reference, if any.
+	SameCommitAs  string `protobuf:"bytes,8,opt,name=same_commit_as,json=sameCommitAs,proto3" json:"same_commit_as,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9582,8 +10047,8 @@ func (x *ComposeChange) GetSameCommitAs() string {
 	return ""
 }
 
-// ComposeValue is a word of a document, and what it says of an object before and
-// after; empty: nothing, or what holds when nothing is said.
+// A key of an object in a document, with its values before and after a change. An empty value means
+// that the key is unset or has its default.
 type ComposeValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Word          string                 `protobuf:"bytes,1,opt,name=word,proto3" json:"word,omitempty"`
@@ -9645,9 +10110,11 @@ func (x *ComposeValue) GetAfter() string {
 }
 
 type SelectRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Statement     string                 `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"` // one SELECT in SQLite's language
-	Rows          int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`          // at most so many; 0: 1,000, at most 100,000
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One SELECT statement in the SQLite dialect.
+	Statement string `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"`
+	// The maximum number of rows to return. The default is 1,000 and the limit is 100,000.
+	Rows          int32 `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9697,10 +10164,13 @@ func (x *SelectRequest) GetRows() int32 {
 }
 
 type SelectResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Columns       []string               `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"` // names
-	Rows          []string               `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`       // each a JSON array with a value for each column
-	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`      // the statement has more rows
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The column names.
+	Columns []string `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
+	// The rows. Each is a JSON array with one value for each column.
+	Rows []string `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Whether the statement produced more rows than were returned.
+	More          bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9837,10 +10307,11 @@ func (x *DescribeResponse) GetTables() []*TableInfo {
 }
 
 type TableInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"` // what a row is
-	Columns       []*ColumnInfo          `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// A description of what each row represents.
+	About         string        `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
+	Columns       []*ColumnInfo `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9897,11 +10368,14 @@ func (x *TableInfo) GetColumns() []*ColumnInfo {
 }
 
 type ColumnInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"` // text, integer, real, boolean (0 or 1), time (text, UTC) or json (text)
-	About         string                 `protobuf:"bytes,3,opt,name=about,proto3" json:"about,omitempty"`
-	Narrows       bool                   `protobuf:"varint,4,opt,name=narrows,proto3" json:"narrows,omitempty"` // a condition on it spares looking at all rows
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// One of `text`, `integer`, `real`, `boolean` (0 or 1), `time` (UTC, as text) or `json` (as
+	// text).
+	Type  string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	About string `protobuf:"bytes,3,opt,name=about,proto3" json:"about,omitempty"`
+	// Whether a condition on this column avoids a full table scan.
+	Narrows       bool `protobuf:"varint,4,opt,name=narrows,proto3" json:"narrows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9965,8 +10439,9 @@ func (x *ColumnInfo) GetNarrows() bool {
 }
 
 type Rates struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sockets       map[string]float64     `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"` // by id: calls that ended in a second, over the last ten; idle sockets are left out
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Calls completed per second over the last ten seconds, by socket ID. Idle sockets are omitted.
+	Sockets       map[string]float64 `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10008,11 +10483,13 @@ func (x *Rates) GetSockets() map[string]float64 {
 	return nil
 }
 
+// The filters are the same as in ListDeadRequest.
 type SummarizeDeadRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // as in ListDeadRequest
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Filters by socket name or ID.
+	Socket        string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	Type          string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Since         int64  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10069,10 +10546,13 @@ func (x *SummarizeDeadRequest) GetSince() int64 {
 }
 
 type DeadSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*DeadGroup           `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"` // the largest first, at most 100
-	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`  // letters that were counted
-	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`    // counting stopped at 10,000 letters: older ones are missing
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 100 groups, largest first.
+	Groups []*DeadGroup `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The number of dead letters counted.
+	Total int64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// Whether counting stopped at the limit of 10,000 dead letters, so that older ones are omitted.
+	More          bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10128,17 +10608,22 @@ func (x *DeadSummary) GetMore() bool {
 	return false
 }
 
-// DeadGroup is the letters that died of one type of error at one socket.
+// The dead letters of one socket that have the same error type.
 type DeadGroup struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	Count         int64                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
-	First         int64                  `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`    // microseconds since 1970, UTC: when the oldest died
-	Last          int64                  `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`      // when the latest did
-	Message       string                 `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"` // the beginning of the latest's
-	Call          string                 `protobuf:"bytes,7,opt,name=call,proto3" json:"call,omitempty"`       // id of the latest
-	IsWorkflow    bool                   `protobuf:"varint,8,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	Type   string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Count  int64  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// When the oldest dead letter failed, in Unix microseconds.
+	First int64 `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`
+	// When the newest dead letter failed, in Unix microseconds.
+	Last int64 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`
+	// The beginning of the newest dead letter's error message.
+	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	// The ID of the newest dead letter.
+	Call          string `protobuf:"bytes,7,opt,name=call,proto3" json:"call,omitempty"`
+	IsWorkflow    bool   `protobuf:"varint,8,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10266,9 +10751,10 @@ func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
 }
 
 type ListFlowsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Flows         []*ConnectedFlow       `protobuf:"bytes,1,rep,name=flows,proto3" json:"flows,omitempty"` // at most 100; a socket without plugs is no flow
-	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 100 flows. A socket without plugs does not count as a flow.
+	Flows         []*ConnectedFlow `protobuf:"bytes,1,rep,name=flows,proto3" json:"flows,omitempty"`
+	Total         int64            `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10318,12 +10804,14 @@ func (x *ListFlowsResponse) GetTotal() int64 {
 }
 
 type ConnectedFlow struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of its first socket by name
-	Sockets       int64                  `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`
-	Waiting       int64                  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Failed        int64                  `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
-	Stuck         bool                   `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"` // a socket has dead letters, is full, or is held back
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the flow's first socket in alphabetical order.
+	Name    string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Sockets int64  `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`
+	Waiting int64  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Failed  int64  `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	// Whether any socket has dead letters, is full or is under backpressure.
+	Stuck         bool `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10394,9 +10882,12 @@ func (x *ConnectedFlow) GetStuck() bool {
 }
 
 type PlaceRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	View          string                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`     // any text of 1 to 1,024 bytes; a socket keeps its places in the 16 views where it was moved last
-	Places        []*SocketPlace         `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"` // at most 1,000; sockets that are not named stay where they are
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The view's name, which can be any string of 1 to 1,024 bytes. Each socket stores its position
+	// for the 16 views in which it was most recently moved.
+	View string `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
+	// Up to 1,000 positions. Other sockets do not move.
+	Places        []*SocketPlace `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10446,8 +10937,9 @@ func (x *PlaceRequest) GetPlaces() []*SocketPlace {
 }
 
 type ListCommitsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10490,8 +10982,9 @@ func (x *ListCommitsRequest) GetProcessor() string {
 }
 
 type ListCommitsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Commits       []*Commit              `protobuf:"bytes,1,rep,name=commits,proto3" json:"commits,omitempty"` // at most 30, the latest first, along first parents
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 30 commits, newest first, following first parents.
+	Commits       []*Commit `protobuf:"bytes,1,rep,name=commits,proto3" json:"commits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10534,11 +11027,12 @@ func (x *ListCommitsResponse) GetCommits() []*Commit {
 }
 
 type Commit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hash          string                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
-	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
-	Author        string                 `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
-	Time          int64                  `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"` // microseconds since 1970, UTC
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Hash    string                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	Subject string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Author  string                 `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
+	// The commit time, in Unix microseconds.
+	Time          int64 `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10602,9 +11096,10 @@ func (x *Commit) GetTime() int64 {
 }
 
 type ListVersionsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
-	Function      string                 `protobuf:"bytes,2,opt,name=function,proto3" json:"function,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Function      string `protobuf:"bytes,2,opt,name=function,proto3" json:"function,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10654,8 +11149,9 @@ func (x *ListVersionsRequest) GetFunction() string {
 }
 
 type ListVersionsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Texts         []*FunctionText        `protobuf:"bytes,1,rep,name=texts,proto3" json:"texts,omitempty"` // the latest first
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The code overrides, newest first.
+	Texts         []*FunctionText `protobuf:"bytes,1,rep,name=texts,proto3" json:"texts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10698,9 +11194,10 @@ func (x *ListVersionsResponse) GetTexts() []*FunctionText {
 }
 
 type PreviewScheduleRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cron          string                 `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
-	Timezone      string                 `protobuf:"bytes,2,opt,name=timezone,proto3" json:"timezone,omitempty"` // empty: UTC
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Cron  string                 `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
+	// The time zone. Defaults to UTC.
+	Timezone      string `protobuf:"bytes,2,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10749,12 +11246,14 @@ func (x *PreviewScheduleRequest) GetTimezone() string {
 	return ""
 }
 
-// FunctionText is a text that was put in the place of a function.
+// One version of a function's code override.
 type FunctionText struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`  // empty: unknown
-	Time          int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"` // microseconds since 1970, UTC; 0: unknown
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Code  string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The user who saved this version. Empty if unknown.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// When this version was saved, in Unix microseconds, or 0 if unknown.
+	Time          int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -398,12 +398,14 @@ func (Again) EnumDescriptor() ([]byte, []int) {
 	return file_messages_commands_proto_rawDescGZIP(), []int{5}
 }
 
-// Arguments of a call: JSON texts, opaque from client to worker. A large text
-// has a reference in its place, here and wherever a value stands (value.go).
+// The arguments of a call. Each is a JSON value that is passed from client to worker without being
+// decoded. A large value is replaced by a reference, here and in every other field that stores a
+// value (see messages/value.go).
 type Arguments struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Positional    [][]byte               `protobuf:"bytes,1,rep,name=positional,proto3" json:"positional,omitempty"`
-	Named         []*NamedValue          `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"` // in the order in which they were sent
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Positional [][]byte               `protobuf:"bytes,1,rep,name=positional,proto3" json:"positional,omitempty"`
+	// The named arguments, in the order in which they were sent.
+	Named         []*NamedValue `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -453,9 +455,10 @@ func (x *Arguments) GetNamed() []*NamedValue {
 }
 
 type NamedValue struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"` // JSON text
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The value as JSON.
+	Value         []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -504,23 +507,38 @@ func (x *NamedValue) GetValue() []byte {
 	return nil
 }
 
-// Failure is why an attempt or a call did not finish.
+// Describes why an attempt or a call failed.
 type Failure struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // exception class, or timeout, crash, lost, quarantined, expired, bad_result
-	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	Traceback     string                 `protobuf:"bytes,3,opt,name=traceback,proto3" json:"traceback,omitempty"`
-	Bases         []string               `protobuf:"bytes,4,rep,name=bases,proto3" json:"bases,omitempty"`                              // of an exception: the classes that its class is derived from, the nearest first, at most 16
-	Path          string                 `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`                                // of a workflow: the part that failed; empty: the root
-	Call          string                 `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`                                // of a workflow: id of the call that failed; empty: none did
-	RetryAfter    int64                  `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // milliseconds: the function asked to be tried again then; 0: as the retry policy says
-	Args          string                 `protobuf:"bytes,8,opt,name=args,proto3" json:"args,omitempty"`                                // of an exception: its arguments as a JSON list; empty: just the message, or they are no JSON or too long
-	Node          string                 `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`                                // of a workflow: where the call ran that failed
-	Commit        string                 `protobuf:"bytes,10,opt,name=commit,proto3" json:"commit,omitempty"`                           // of a workflow: the code that this call ran
-	Attempt       uint32                 `protobuf:"varint,11,opt,name=attempt,proto3" json:"attempt,omitempty"`                        // of a workflow: this call's last attempt
-	Attributes    string                 `protobuf:"bytes,12,opt,name=attributes,proto3" json:"attributes,omitempty"`                   // of an exception: its public scalar attributes as a JSON object, at most 4 KiB
-	Cause         *Failure               `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`                             // of an exception: the exception that caused it, without a traceback
-	Members       []*Failure             `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`                         // of an exception group: its members, without tracebacks; a large group keeps at least one of each type
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The exception class, or one of `timeout`, `crash`, `lost`, `quarantined`, `expired` or
+	// `bad_result`.
+	Type      string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Message   string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	Traceback string `protobuf:"bytes,3,opt,name=traceback,proto3" json:"traceback,omitempty"`
+	// For an exception, up to 16 base classes, nearest first.
+	Bases []string `protobuf:"bytes,4,rep,name=bases,proto3" json:"bases,omitempty"`
+	// For a workflow, the path of the part that failed. Empty for the root.
+	Path string `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
+	// For a workflow, the ID of the call that failed. Empty if no call failed.
+	Call string `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`
+	// The retry delay that the function requested, in milliseconds. If 0, the retry policy applies.
+	RetryAfter int64 `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
+	// For an exception, its arguments as a JSON array. Empty if the message is the only argument, or
+	// if the arguments are too long or cannot be encoded as JSON.
+	Args string `protobuf:"bytes,8,opt,name=args,proto3" json:"args,omitempty"`
+	// For a workflow, the node that ran the failed call.
+	Node string `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`
+	// For a workflow, the commit that the failed call ran.
+	Commit string `protobuf:"bytes,10,opt,name=commit,proto3" json:"commit,omitempty"`
+	// For a workflow, the number of the failed call's last attempt.
+	Attempt uint32 `protobuf:"varint,11,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// For an exception, its public scalar attributes as a JSON object of at most 4 KiB.
+	Attributes string `protobuf:"bytes,12,opt,name=attributes,proto3" json:"attributes,omitempty"`
+	// For an exception, the exception that caused it, without a traceback.
+	Cause *Failure `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`
+	// For an exception group, its members without tracebacks. A large group retains at least one
+	// member of each type.
+	Members       []*Failure `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -653,14 +671,17 @@ func (x *Failure) GetMembers() []*Failure {
 	return nil
 }
 
-// Event is one entry of a call's history.
+// An entry in a call's history.
 type Event struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`  // received, prerun, postrun, retry, lease, release, cancel, lost
-	Time          int64                  `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"` // microseconds
-	Note          string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Node          string                 `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"` // node name
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of `received`, `prerun`, `postrun`, `retry`, `lease`, `release`, `cancel` or `lost`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The time of the event, in Unix microseconds.
+	Time    int64  `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
+	Note    string `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
+	Attempt uint32 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The node's name.
+	Node          string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1446,13 +1467,17 @@ func (x *StepPolicy) GetNoRetry() []string {
 	return nil
 }
 
-// Awaited is an event that a workflow waits for.
+// An event that a workflow is waiting for.
 type Awaited struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Event         string                 `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`  // its name
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`    // of the part that waits
-	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"` // microseconds
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // microseconds; 0: for ever
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The event's name.
+	Event string `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`
+	// The path of the waiting part.
+	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	// When the wait started, in Unix microseconds.
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// When the wait times out, in Unix microseconds, or 0 if it has no timeout.
+	Until         int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1515,35 +1540,54 @@ func (x *Awaited) GetUntil() int64 {
 	return 0
 }
 
-// Arrival is a message at a gate: an argument that waits for the others. It is
-// no call; its result is that of the call that it becomes part of.
+// A message that is waiting at a gate for the other arguments of a call. It is not a call itself.
+// Its result is the result of the call that consumes it.
 type Arrival struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`             // 16 bytes
-	Socket        string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`     // id of the target socket
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`         // its name
-	Input         string                 `protobuf:"bytes,4,opt,name=input,proto3" json:"input,omitempty"`       // what it fills: an argument's name, or with wait the id of its plug
-	Argument      string                 `protobuf:"bytes,5,opt,name=argument,proto3" json:"argument,omitempty"` // name of the argument; empty: the first that is free
-	Value         []byte                 `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`       // JSON text
-	Plug          string                 `protobuf:"bytes,7,opt,name=plug,proto3" json:"plug,omitempty"`         // id of the plug that it came by; empty: a client sent it
-	PlugName      string                 `protobuf:"bytes,8,opt,name=plug_name,json=plugName,proto3" json:"plug_name,omitempty"`
-	Owner         string                 `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
-	Priority      int32                  `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
-	Tracking      []byte                 `protobuf:"bytes,11,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Parent        []byte                 `protobuf:"bytes,12,opt,name=parent,proto3" json:"parent,omitempty"` // call whose end sent it
-	Taskparent    []byte                 `protobuf:"bytes,13,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
-	Flowparent    []byte                 `protobuf:"bytes,14,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	Hops          uint32                 `protobuf:"varint,15,opt,name=hops,proto3" json:"hops,omitempty"`
-	Received      int64                  `protobuf:"varint,16,opt,name=received,proto3" json:"received,omitempty"` // microseconds, from the log
-	Ended         int64                  `protobuf:"varint,17,opt,name=ended,proto3" json:"ended,omitempty"`       // when it was consumed, or died
-	Seq           uint64                 `protobuf:"varint,18,opt,name=seq,proto3" json:"seq,omitempty"`           // position among the partition's arrivals
-	State         ArrivalState           `protobuf:"varint,19,opt,name=state,proto3,enum=flow.v1.ArrivalState" json:"state,omitempty"`
-	Joined        []byte                 `protobuf:"bytes,20,opt,name=joined,proto3" json:"joined,omitempty"`       // call that consumed it
-	Reason        string                 `protobuf:"bytes,21,opt,name=reason,proto3" json:"reason,omitempty"`       // why it died, or was cancelled
-	Expires       int64                  `protobuf:"varint,22,opt,name=expires,proto3" json:"expires,omitempty"`    // microseconds; not consumed by then, it dies; 0: never
-	Content       []byte                 `protobuf:"bytes,23,opt,name=content,proto3" json:"content,omitempty"`     // of one that a client sent: hash of what it sent
-	Arguments     *Arguments             `protobuf:"bytes,41,opt,name=arguments,proto3" json:"arguments,omitempty"` // of a call that came of a publish and found its socket gone, in place of value
-	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`         // as of the call
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The message's 16-byte ID.
+	Id []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The target socket's ID.
+	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The target socket's name.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// The input that the message supplies. This is an argument's name, or the plug's ID if the socket
+	// has `wait` set.
+	Input string `protobuf:"bytes,4,opt,name=input,proto3" json:"input,omitempty"`
+	// The argument's name. If empty, the first unfilled argument is used.
+	Argument string `protobuf:"bytes,5,opt,name=argument,proto3" json:"argument,omitempty"`
+	// The value as JSON.
+	Value []byte `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
+	// The ID of the plug that delivered the message. Empty if a client sent it.
+	Plug     string `protobuf:"bytes,7,opt,name=plug,proto3" json:"plug,omitempty"`
+	PlugName string `protobuf:"bytes,8,opt,name=plug_name,json=plugName,proto3" json:"plug_name,omitempty"`
+	Owner    string `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
+	Priority int32  `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	Tracking []byte `protobuf:"bytes,11,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// The call whose completion sent the message.
+	Parent     []byte `protobuf:"bytes,12,opt,name=parent,proto3" json:"parent,omitempty"`
+	Taskparent []byte `protobuf:"bytes,13,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
+	Flowparent []byte `protobuf:"bytes,14,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
+	Hops       uint32 `protobuf:"varint,15,opt,name=hops,proto3" json:"hops,omitempty"`
+	// When the message was received, in Unix microseconds (log time).
+	Received int64 `protobuf:"varint,16,opt,name=received,proto3" json:"received,omitempty"`
+	// When the message was consumed or became a dead letter.
+	Ended int64 `protobuf:"varint,17,opt,name=ended,proto3" json:"ended,omitempty"`
+	// The message's position in the partition's arrival order.
+	Seq   uint64       `protobuf:"varint,18,opt,name=seq,proto3" json:"seq,omitempty"`
+	State ArrivalState `protobuf:"varint,19,opt,name=state,proto3,enum=flow.v1.ArrivalState" json:"state,omitempty"`
+	// The call that consumed the message.
+	Joined []byte `protobuf:"bytes,20,opt,name=joined,proto3" json:"joined,omitempty"`
+	// Why the message became a dead letter or was cancelled.
+	Reason string `protobuf:"bytes,21,opt,name=reason,proto3" json:"reason,omitempty"`
+	// When the message becomes a dead letter if it has not been consumed, in Unix microseconds, or 0
+	// if it never expires.
+	Expires int64 `protobuf:"varint,22,opt,name=expires,proto3" json:"expires,omitempty"`
+	// For a message sent by a client, a hash of what the client sent.
+	Content []byte `protobuf:"bytes,23,opt,name=content,proto3" json:"content,omitempty"`
+	// The arguments of a published call whose socket had been deleted. Set instead of `value`.
+	Arguments *Arguments `protobuf:"bytes,41,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	// The trace context, in the same format as a call's.
+	Trace         []byte `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6304,15 +6348,19 @@ func (x *By) GetChecked() uint64 {
 	return 0
 }
 
-// Function is what reading a module's syntax tree gives of one public function.
+// A public function, as parsed from a module's source code.
 type Function struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Doc           string                 `protobuf:"bytes,2,opt,name=doc,proto3" json:"doc,omitempty"`
-	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`         // its text in the repository
-	Parameters    []*Parameter           `protobuf:"bytes,4,rep,name=parameters,proto3" json:"parameters,omitempty"` // of what is run
-	Code          string                 `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`            // text put in the place of source; empty: none
-	Mixin         bool                   `protobuf:"varint,21,opt,name=mixin,proto3" json:"mixin,omitempty"`         // the repository has no such function
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Doc   string                 `protobuf:"bytes,2,opt,name=doc,proto3" json:"doc,omitempty"`
+	// The function's source code in the repository.
+	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	// The parameters of the code that runs, which is the override if there is one.
+	Parameters []*Parameter `protobuf:"bytes,4,rep,name=parameters,proto3" json:"parameters,omitempty"`
+	// The code that overrides `source`. Empty if there is no override.
+	Code string `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`
+	// Whether the function exists only as an override, and not in the repository.
+	Mixin         bool `protobuf:"varint,21,opt,name=mixin,proto3" json:"mixin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6390,12 +6438,13 @@ func (x *Function) GetMixin() bool {
 }
 
 type Parameter struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Kind          ArgumentKind           `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
-	HasDefault    bool                   `protobuf:"varint,3,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
-	DefaultText   string                 `protobuf:"bytes,4,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"`
-	Type          string                 `protobuf:"bytes,5,opt,name=type,proto3" json:"type,omitempty"` // as in Argument
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Name        string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Kind        ArgumentKind           `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
+	HasDefault  bool                   `protobuf:"varint,3,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
+	DefaultText string                 `protobuf:"bytes,4,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"`
+	// The declared JSON types, as in Argument.type.
+	Type          string `protobuf:"bytes,5,opt,name=type,proto3" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6752,9 +6801,11 @@ func (x *PlaceSockets) GetPlaces() []*SocketPlace {
 }
 
 type SocketPlace struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // name or id; one that is gone is skipped
-	At            *Point                 `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`         // absent: it is laid out automatically again
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID. A socket that does not exist is skipped.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The position. If unset, the socket returns to automatic layout.
+	At            *Point `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6803,7 +6854,7 @@ func (x *SocketPlace) GetAt() *Point {
 	return nil
 }
 
-// Point is the upper left corner of a box, in pixels.
+// The position of the upper-left corner of a box, in pixels.
 type Point struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	X             int32                  `protobuf:"varint,1,opt,name=x,proto3" json:"x,omitempty"`
@@ -7429,16 +7480,22 @@ func (x *GroupPlacement) GetVersion() uint64 {
 	return 0
 }
 
-// ErrorInfo is an error that survives the wire.
+// A structured API error.
 type ErrorInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          ErrorKind              `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.ErrorKind" json:"kind,omitempty"`
-	Op            string                 `protobuf:"bytes,2,opt,name=op,proto3" json:"op,omitempty"`                                    // what was attempted
-	Subject       string                 `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`                          // on what
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`                            // why not
-	Hint          string                 `protobuf:"bytes,5,opt,name=hint,proto3" json:"hint,omitempty"`                                // what to do
-	Leader        string                 `protobuf:"bytes,6,opt,name=leader,proto3" json:"leader,omitempty"`                            // node id, with NOT_LEADER, when known
-	RetryAfter    int64                  `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // milliseconds, with EXHAUSTED and UNAVAILABLE
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  ErrorKind              `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.ErrorKind" json:"kind,omitempty"`
+	// The operation that failed.
+	Op string `protobuf:"bytes,2,opt,name=op,proto3" json:"op,omitempty"`
+	// The object of the operation.
+	Subject string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	// Why the operation failed.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// A suggested fix.
+	Hint string `protobuf:"bytes,5,opt,name=hint,proto3" json:"hint,omitempty"`
+	// For NOT_LEADER, the leader's node ID, if known.
+	Leader string `protobuf:"bytes,6,opt,name=leader,proto3" json:"leader,omitempty"`
+	// For EXHAUSTED and UNAVAILABLE, how long to wait before retrying, in milliseconds.
+	RetryAfter    int64 `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

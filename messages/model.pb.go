@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Kind names a class of objects in the model.
+// The type of an object in the model.
 type Kind int32
 
 const (
@@ -177,24 +177,38 @@ func (ArgumentKind) EnumDescriptor() ([]byte, []int) {
 	return file_messages_model_proto_rawDescGZIP(), []int{1}
 }
 
-// Object is one thing in the model: what all kinds have in common, and a spec
-// that holds what its kind adds. A name is unique within its kind, an
-// argument's within its task.
+// An object in the model. It has the fields common to all kinds, and one field with the details of
+// its own kind. Names are unique within a kind, except that an argument's name is unique within its
+// task.
 type Object struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`     // UUID, never changes
-	Name            string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // unique in its kind
-	Kind            Kind                   `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Owner           string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`                                            // who added it
-	Created         int64                  `protobuf:"varint,5,opt,name=created,proto3" json:"created,omitempty"`                                       // microseconds since 1970, UTC, from the log
-	Lastupdated     int64                  `protobuf:"varint,6,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`                               // microseconds since 1970, UTC, from the log
-	Status          string                 `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`                                          // what is: ready, starting, running, paused, stopped, failed, up, down, deleting
-	RequestedStatus string                 `protobuf:"bytes,8,opt,name=requested_status,json=requestedStatus,proto3" json:"requested_status,omitempty"` // what was asked for
-	Enabled         bool                   `protobuf:"varint,9,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	Version         uint64                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`         // index of the meta log entry that changed it last
-	Message         string                 `protobuf:"bytes,11,opt,name=message,proto3" json:"message,omitempty"`          // why the status is what it is, e.g. the last lines of a failed build
-	Document        string                 `protobuf:"bytes,12,opt,name=document,proto3" json:"document,omitempty"`        // of compose, that made it; empty: it was made by itself
-	Transferred     int64                  `protobuf:"varint,13,opt,name=transferred,proto3" json:"transferred,omitempty"` // microseconds since 1970, UTC: when it got its current owner; 0: when it was created
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The object's UUID, which never changes.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The object's name, unique within its kind.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Kind Kind   `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	// The user who owns the object, initially its creator.
+	Owner string `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`
+	// When the object was created, in Unix microseconds (log time).
+	Created int64 `protobuf:"varint,5,opt,name=created,proto3" json:"created,omitempty"`
+	// When the object was last updated, in Unix microseconds (log time).
+	Lastupdated int64 `protobuf:"varint,6,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
+	// The current status: `ready`, `starting`, `running`, `paused`, `stopped`, `failed`, `up`, `down`
+	// or `deleting`.
+	Status string `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`
+	// The desired status.
+	RequestedStatus string `protobuf:"bytes,8,opt,name=requested_status,json=requestedStatus,proto3" json:"requested_status,omitempty"`
+	Enabled         bool   `protobuf:"varint,9,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	// The index of the meta log entry that last changed the object.
+	Version uint64 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`
+	// The reason for the status, such as the last lines of a failed build.
+	Message string `protobuf:"bytes,11,opt,name=message,proto3" json:"message,omitempty"`
+	// The name of the Compose document that created the object. Empty if the object was created
+	// directly.
+	Document string `protobuf:"bytes,12,opt,name=document,proto3" json:"document,omitempty"`
+	// When ownership was transferred to the current owner, in Unix microseconds, or 0 if the object
+	// still has its original owner.
+	Transferred int64 `protobuf:"varint,13,opt,name=transferred,proto3" json:"transferred,omitempty"`
 	// Types that are valid to be assigned to Spec:
 	//
 	//	*Object_Queue
@@ -622,25 +636,41 @@ func (*Object_Secret) isObject_Spec() {}
 
 func (*Object_Sink) isObject_Spec() {}
 
-// Queue is the policy of mailboxes.
+// A queue, which routes published messages to sockets and sets the limits of their mailboxes.
 type Queue struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Qtype          string                 `protobuf:"bytes,1,opt,name=qtype,proto3" json:"qtype,omitempty"` // direct, topic or fanout
-	Durable        bool                   `protobuf:"varint,2,opt,name=durable,proto3" json:"durable,omitempty"`
-	Reliable       bool                   `protobuf:"varint,3,opt,name=reliable,proto3" json:"reliable,omitempty"`
-	AutoDelete     bool                   `protobuf:"varint,4,opt,name=auto_delete,json=autoDelete,proto3" json:"auto_delete,omitempty"`
-	MaxLength      int64                  `protobuf:"varint,5,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`                  // messages a mailbox may hold; 0: no bound
-	MaxLengthBytes int64                  `protobuf:"varint,6,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"` // bytes a mailbox may hold; 0: no bound
-	MessageTtl     int64                  `protobuf:"varint,7,opt,name=message_ttl,json=messageTtl,proto3" json:"message_ttl,omitempty"`               // milliseconds until a call that has not started expires; 0: never
-	Expires        int64                  `protobuf:"varint,8,opt,name=expires,proto3" json:"expires,omitempty"`                                       // milliseconds an unused queue stays; 0: for ever
-	Partition      uint32                 `protobuf:"varint,10,opt,name=partition,proto3" json:"partition,omitempty"`                                  // its home: the group that takes what is published to it; never changes
-	UnusedSince    int64                  `protobuf:"varint,11,opt,name=unused_since,json=unusedSince,proto3" json:"unused_since,omitempty"`           // microseconds since 1970, UTC, from the log: it has had no socket and no plug since; 0: it has
-	KeepAge        int64                  `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`                       // milliseconds that a finished or cancelled call is kept; 0: what the network says
-	KeepCalls      int64                  `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`                 // finished calls, and as many cancelled ones, that each of its sockets keeps; 0: likewise
-	DeadAge        int64                  `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`                       // milliseconds that a failed or expired call is kept; 0: likewise
-	DeadCalls      int64                  `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`                 // failed calls, and as many expired ones, that each of its sockets keeps; 0: likewise
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of `direct`, `topic` or `fanout`.
+	Qtype      string `protobuf:"bytes,1,opt,name=qtype,proto3" json:"qtype,omitempty"`
+	Durable    bool   `protobuf:"varint,2,opt,name=durable,proto3" json:"durable,omitempty"`
+	Reliable   bool   `protobuf:"varint,3,opt,name=reliable,proto3" json:"reliable,omitempty"`
+	AutoDelete bool   `protobuf:"varint,4,opt,name=auto_delete,json=autoDelete,proto3" json:"auto_delete,omitempty"`
+	// The maximum number of messages in each mailbox. If 0, there is no limit.
+	MaxLength int64 `protobuf:"varint,5,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	// The maximum size of each mailbox in bytes. If 0, there is no limit.
+	MaxLengthBytes int64 `protobuf:"varint,6,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"`
+	// How long a call can wait to start before it expires, in milliseconds. If 0, calls never expire.
+	MessageTtl int64 `protobuf:"varint,7,opt,name=message_ttl,json=messageTtl,proto3" json:"message_ttl,omitempty"`
+	// How long an unused queue is retained, in milliseconds. If 0, it is retained indefinitely.
+	Expires int64 `protobuf:"varint,8,opt,name=expires,proto3" json:"expires,omitempty"`
+	// The partition that receives messages published to the queue. It never changes.
+	Partition uint32 `protobuf:"varint,10,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The time since which the queue has had no sockets or plugs, in Unix microseconds (log time), or
+	// 0 if it is in use.
+	UnusedSince int64 `protobuf:"varint,11,opt,name=unused_since,json=unusedSince,proto3" json:"unused_since,omitempty"`
+	// How long finished and cancelled calls are retained, in milliseconds. If 0, the network's
+	// setting applies.
+	KeepAge int64 `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`
+	// The number of finished calls that each socket retains. The same limit applies separately to
+	// cancelled calls. If 0, the network's setting applies.
+	KeepCalls int64 `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`
+	// How long failed and expired calls are retained, in milliseconds. If 0, the network's setting
+	// applies.
+	DeadAge int64 `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`
+	// The number of failed calls that each socket retains. The same limit applies separately to
+	// expired calls. If 0, the network's setting applies.
+	DeadCalls     int64 `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Queue) Reset() {
@@ -771,68 +801,124 @@ func (x *Queue) GetDeadCalls() int64 {
 	return 0
 }
 
-// Processor is code and where it comes from.
+// A deployed module, including the location of its code and its runtime settings.
 type Processor struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Gitrepo          string                 `protobuf:"bytes,1,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"` // URL as given, credentials removed when shown
-	Branch           string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`   // default: the repository's own
-	Commit           string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`   // commit asked for; empty: the branch's tip
-	Gittag           string                 `protobuf:"bytes,4,opt,name=gittag,proto3" json:"gittag,omitempty"`
-	Module           string                 `protobuf:"bytes,5,opt,name=module,proto3" json:"module,omitempty"`              // dotted Python module
-	Modulepath       string                 `protobuf:"bytes,6,opt,name=modulepath,proto3" json:"modulepath,omitempty"`      // path of the module's file in the repository, when it is not the dotted one
-	Hostname         string                 `protobuf:"bytes,7,opt,name=hostname,proto3" json:"hostname,omitempty"`          // node it is pinned to; empty: anywhere
-	Concurrency      int32                  `protobuf:"varint,8,opt,name=concurrency,proto3" json:"concurrency,omitempty"`   // the most calls that run at the same time, and the slots it wants for them
-	Retries          int32                  `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`           // tries after the first
-	Retrydelay       int64                  `protobuf:"varint,10,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"`    // milliseconds before the first retry; doubles with each
-	Timelimit        int64                  `protobuf:"varint,11,opt,name=timelimit,proto3" json:"timelimit,omitempty"`      // milliseconds an attempt may run; 0: no limit
-	Ratelimit        string                 `protobuf:"bytes,12,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`       // N/s, N/m or N/h; empty: none
-	Requirements     string                 `protobuf:"bytes,13,opt,name=requirements,proto3" json:"requirements,omitempty"` // text of a requirements.txt, in place of the repository's
-	Beat             bool                   `protobuf:"varint,14,opt,name=beat,proto3" json:"beat,omitempty"`                // the schedules of its sockets run, whether they are scheduled or not
-	Endpoint         string                 `protobuf:"bytes,15,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
-	Hasapi           bool                   `protobuf:"varint,16,opt,name=hasapi,proto3" json:"hasapi,omitempty"`
-	Description      string                 `protobuf:"bytes,17,opt,name=description,proto3" json:"description,omitempty"`
-	Icon             string                 `protobuf:"bytes,18,opt,name=icon,proto3" json:"icon,omitempty"`
-	Cron             string                 `protobuf:"bytes,19,opt,name=cron,proto3" json:"cron,omitempty"` // with beat: cron line of those of its sockets that have no schedule
-	Uistate          string                 `protobuf:"bytes,20,opt,name=uistate,proto3" json:"uistate,omitempty"`
-	Perworker        bool                   `protobuf:"varint,21,opt,name=perworker,proto3" json:"perworker,omitempty"`
-	Ignoreresult     bool                   `protobuf:"varint,22,opt,name=ignoreresult,proto3" json:"ignoreresult,omitempty"`
-	ContainerImage   string                 `protobuf:"bytes,23,opt,name=container_image,json=containerImage,proto3" json:"container_image,omitempty"`
-	ContainerCommand string                 `protobuf:"bytes,24,opt,name=container_command,json=containerCommand,proto3" json:"container_command,omitempty"`
-	ContainerVersion string                 `protobuf:"bytes,25,opt,name=container_version,json=containerVersion,proto3" json:"container_version,omitempty"`
-	UseContainer     bool                   `protobuf:"varint,26,opt,name=use_container,json=useContainer,proto3" json:"use_container,omitempty"`
-	Detached         bool                   `protobuf:"varint,27,opt,name=detached,proto3" json:"detached,omitempty"`
-	ResolvedCommit   string                 `protobuf:"bytes,30,opt,name=resolved_commit,json=resolvedCommit,proto3" json:"resolved_commit,omitempty"` // full hash of the code asked for; it runs, unless serving says what does
-	Partition        uint32                 `protobuf:"varint,31,opt,name=partition,proto3" json:"partition,omitempty"`                                // the group that holds its sockets
-	Shortfall        int32                  `protobuf:"varint,32,opt,name=shortfall,proto3" json:"shortfall,omitempty"`                                // slots it wants and does not get
-	Python           string                 `protobuf:"bytes,33,opt,name=python,proto3" json:"python,omitempty"`                                       // interpreter; empty: python3 of the node
-	Password         string                 `protobuf:"bytes,34,opt,name=password,proto3" json:"password,omitempty"`
-	BuiltinEcho      bool                   `protobuf:"varint,35,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`          // no code: the node answers a call with its first argument (for measuring)
-	Restarted        uint64                 `protobuf:"varint,36,opt,name=restarted,proto3" json:"restarted,omitempty"`                                 // index of the meta log entry that started it last; older failures do not count
-	Serving          *Code                  `protobuf:"bytes,40,opt,name=serving,proto3" json:"serving,omitempty"`                                      // what runs until the code above is built and a worker has started with it; empty: the code above
-	Proven           bool                   `protobuf:"varint,41,opt,name=proven,proto3" json:"proven,omitempty"`                                       // a worker of what serves has run: other code takes its place only once it starts too
-	GivenUp          bool                   `protobuf:"varint,42,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`                      // its build failed on every node that tried: it holds no CPU until it is changed or started again
-	NoRetry          []string               `protobuf:"bytes,44,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`                       // types of errors that are not tried again, e.g. ValueError
-	Overrides        []*Override            `protobuf:"bytes,50,rep,name=overrides,proto3" json:"overrides,omitempty"`                                  // by function; part of resolved_commit
-	MinSlots         int32                  `protobuf:"varint,70,opt,name=min_slots,json=minSlots,proto3" json:"min_slots,omitempty"`                   // slots that keep a CPU and a worker, whether calls come or not
-	Weight           *int32                 `protobuf:"varint,71,opt,name=weight,proto3,oneof" json:"weight,omitempty"`                                 // its share of the CPUs while others want them too, 0 to 100; 0: only what nobody else wants; default 10
-	Idle             *int64                 `protobuf:"varint,72,opt,name=idle,proto3,oneof" json:"idle,omitempty"`                                     // milliseconds that a worker stays which nobody uses; 0: for ever; default 10 minutes
-	CallCpus         int32                  `protobuf:"varint,73,opt,name=call_cpus,json=callCpus,proto3" json:"call_cpus,omitempty"`                   // thousandths of a CPU that a call takes; 0: one CPU
-	Memory           int64                  `protobuf:"varint,74,opt,name=memory,proto3" json:"memory,omitempty"`                                       // bytes that a worker may take; 0: no limit
-	Cputime          int64                  `protobuf:"varint,75,opt,name=cputime,proto3" json:"cputime,omitempty"`                                     // milliseconds of CPU time that an attempt may take; 0: no limit
-	MaxCalls         int64                  `protobuf:"varint,76,opt,name=max_calls,json=maxCalls,proto3" json:"max_calls,omitempty"`                   // calls after which a worker is replaced; 0: never
-	Secrets          []string               `protobuf:"bytes,80,rep,name=secrets,proto3" json:"secrets,omitempty"`                                      // that its workers have in their environment: VARIABLE=NAME
-	Needs            []string               `protobuf:"bytes,83,rep,name=needs,proto3" json:"needs,omitempty"`                                          // labels that a node has on which it runs: KEY=VALUE
-	SecretsChanged   uint64                 `protobuf:"varint,81,opt,name=secrets_changed,json=secretsChanged,proto3" json:"secrets_changed,omitempty"` // index of the meta log entry that changed one of them last: workers that are older are replaced
-	Apart            bool                   `protobuf:"varint,82,opt,name=apart,proto3" json:"apart,omitempty"`                                         // its functions and builds run only where they are kept from the node's files and keys
-	Scheduler        string                 `protobuf:"bytes,100,opt,name=scheduler,proto3" json:"scheduler,omitempty"`                                 // name of the scheduler on whose nodes it runs; empty: default
-	Strategy         string                 `protobuf:"bytes,101,opt,name=strategy,proto3" json:"strategy,omitempty"`                                   // BALANCED or EFFICIENT; empty: its scheduler's
-	Prefer           string                 `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`                                       // name of the node that gets its slots first; empty: none
-	Privileges       []string               `protobuf:"bytes,110,rep,name=privileges,proto3" json:"privileges,omitempty"`                               // of its functions, as a user's; none: they may run what its owner may run
-	SecretFiles      []string               `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`          // secrets that its workers have as files, each with its path in a variable: VARIABLE=NAME
-	ForceMin         bool                   `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`                  // min_slots may take all CPUs of a node, and leave other processors none
-	Build            string                 `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`                                         // shell command that runs after a Node.js project is installed; empty: none
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The repository URL. Credentials are removed in responses.
+	Gitrepo string `protobuf:"bytes,1,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
+	// The branch. Defaults to the repository's default branch.
+	Branch string `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
+	// The requested commit. Defaults to the tip of the branch.
+	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	Gittag string `protobuf:"bytes,4,opt,name=gittag,proto3" json:"gittag,omitempty"`
+	// The dotted name of the Python module.
+	Module string `protobuf:"bytes,5,opt,name=module,proto3" json:"module,omitempty"`
+	// The path of the module's file in the repository, if it differs from the path implied by
+	// `module`.
+	Modulepath string `protobuf:"bytes,6,opt,name=modulepath,proto3" json:"modulepath,omitempty"`
+	// The node that the processor is pinned to. If empty, it can run on any node.
+	Hostname string `protobuf:"bytes,7,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	// The maximum number of concurrent calls, which is also the number of slots that the processor
+	// requests.
+	Concurrency int32 `protobuf:"varint,8,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// The number of retries after the first attempt.
+	Retries int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
+	// The delay before the first retry, in milliseconds. The delay doubles with each retry.
+	Retrydelay int64 `protobuf:"varint,10,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"`
+	// The time limit for each attempt, in milliseconds. If 0, there is no limit.
+	Timelimit int64 `protobuf:"varint,11,opt,name=timelimit,proto3" json:"timelimit,omitempty"`
+	// The rate limit, as `N/s`, `N/m` or `N/h`. If empty, there is no limit.
+	Ratelimit string `protobuf:"bytes,12,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
+	// The contents of a requirements.txt file to use instead of the repository's.
+	Requirements string `protobuf:"bytes,13,opt,name=requirements,proto3" json:"requirements,omitempty"`
+	// If true, the schedules of all of the processor's sockets run, regardless of their `scheduled`
+	// field.
+	Beat        bool   `protobuf:"varint,14,opt,name=beat,proto3" json:"beat,omitempty"`
+	Endpoint    string `protobuf:"bytes,15,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Hasapi      bool   `protobuf:"varint,16,opt,name=hasapi,proto3" json:"hasapi,omitempty"`
+	Description string `protobuf:"bytes,17,opt,name=description,proto3" json:"description,omitempty"`
+	Icon        string `protobuf:"bytes,18,opt,name=icon,proto3" json:"icon,omitempty"`
+	// With `beat`, the cron expression for sockets that have no schedule of their own.
+	Cron             string `protobuf:"bytes,19,opt,name=cron,proto3" json:"cron,omitempty"`
+	Uistate          string `protobuf:"bytes,20,opt,name=uistate,proto3" json:"uistate,omitempty"`
+	Perworker        bool   `protobuf:"varint,21,opt,name=perworker,proto3" json:"perworker,omitempty"`
+	Ignoreresult     bool   `protobuf:"varint,22,opt,name=ignoreresult,proto3" json:"ignoreresult,omitempty"`
+	ContainerImage   string `protobuf:"bytes,23,opt,name=container_image,json=containerImage,proto3" json:"container_image,omitempty"`
+	ContainerCommand string `protobuf:"bytes,24,opt,name=container_command,json=containerCommand,proto3" json:"container_command,omitempty"`
+	ContainerVersion string `protobuf:"bytes,25,opt,name=container_version,json=containerVersion,proto3" json:"container_version,omitempty"`
+	UseContainer     bool   `protobuf:"varint,26,opt,name=use_container,json=useContainer,proto3" json:"use_container,omitempty"`
+	Detached         bool   `protobuf:"varint,27,opt,name=detached,proto3" json:"detached,omitempty"`
+	// The full hash of the requested code. This code runs unless `serving` is set.
+	ResolvedCommit string `protobuf:"bytes,30,opt,name=resolved_commit,json=resolvedCommit,proto3" json:"resolved_commit,omitempty"`
+	// The partition that stores the processor's sockets.
+	Partition uint32 `protobuf:"varint,31,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The number of requested slots that could not be allocated.
+	Shortfall int32 `protobuf:"varint,32,opt,name=shortfall,proto3" json:"shortfall,omitempty"`
+	// The Python interpreter. Defaults to the node's `python3`.
+	Python   string `protobuf:"bytes,33,opt,name=python,proto3" json:"python,omitempty"`
+	Password string `protobuf:"bytes,34,opt,name=password,proto3" json:"password,omitempty"`
+	// If true, the processor has no code, and the node returns each call's first argument. Used for
+	// benchmarks.
+	BuiltinEcho bool `protobuf:"varint,35,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
+	// The index of the meta log entry that last started the processor. Earlier failures are ignored.
+	Restarted uint64 `protobuf:"varint,36,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	// The code that continues to run until the requested code is built and a worker has started with
+	// it. If unset, the requested code is running.
+	Serving *Code `protobuf:"bytes,40,opt,name=serving,proto3" json:"serving,omitempty"`
+	// Whether a worker has run the serving code. If so, new code replaces it only after starting
+	// successfully.
+	Proven bool `protobuf:"varint,41,opt,name=proven,proto3" json:"proven,omitempty"`
+	// Whether the build failed on every node that attempted it. The processor then holds no CPUs
+	// until it is updated or started again.
+	GivenUp bool `protobuf:"varint,42,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
+	// Error types that are not retried, such as `ValueError`.
+	NoRetry []string `protobuf:"bytes,44,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
+	// The code overrides, by function. They are reflected in `resolvedCommit`.
+	Overrides []*Override `protobuf:"bytes,50,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	// The number of slots that reserve a CPU and a worker even when idle.
+	MinSlots int32 `protobuf:"varint,70,opt,name=min_slots,json=minSlots,proto3" json:"min_slots,omitempty"`
+	// The processor's share of contended CPUs, from 0 to 100. Defaults to 10. If 0, it uses only CPUs
+	// that no other processor needs.
+	Weight *int32 `protobuf:"varint,71,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
+	// How long an idle worker is kept, in milliseconds. Defaults to 10 minutes. If 0, idle workers
+	// are kept indefinitely.
+	Idle *int64 `protobuf:"varint,72,opt,name=idle,proto3,oneof" json:"idle,omitempty"`
+	// The CPU that each call uses, in thousandths of a CPU. Defaults to one CPU.
+	CallCpus int32 `protobuf:"varint,73,opt,name=call_cpus,json=callCpus,proto3" json:"call_cpus,omitempty"`
+	// The memory limit for each worker, in bytes. If 0, there is no limit.
+	Memory int64 `protobuf:"varint,74,opt,name=memory,proto3" json:"memory,omitempty"`
+	// The CPU time limit for each attempt, in milliseconds. If 0, there is no limit.
+	Cputime int64 `protobuf:"varint,75,opt,name=cputime,proto3" json:"cputime,omitempty"`
+	// The number of calls after which a worker is replaced. If 0, there is no limit.
+	MaxCalls int64 `protobuf:"varint,76,opt,name=max_calls,json=maxCalls,proto3" json:"max_calls,omitempty"`
+	// Secrets that workers receive as environment variables, each as `VARIABLE=NAME`.
+	Secrets []string `protobuf:"bytes,80,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	// Labels that a node must have to run the processor, each as `KEY=VALUE`.
+	Needs []string `protobuf:"bytes,83,rep,name=needs,proto3" json:"needs,omitempty"`
+	// The index of the meta log entry that last changed one of the processor's secrets. Older workers
+	// are replaced.
+	SecretsChanged uint64 `protobuf:"varint,81,opt,name=secrets_changed,json=secretsChanged,proto3" json:"secrets_changed,omitempty"`
+	// If true, functions and builds run only where they are isolated from the node's files and keys.
+	Apart bool `protobuf:"varint,82,opt,name=apart,proto3" json:"apart,omitempty"`
+	// The name of the scheduler whose nodes run the processor. If empty, the default scheduler is
+	// used.
+	Scheduler string `protobuf:"bytes,100,opt,name=scheduler,proto3" json:"scheduler,omitempty"`
+	// The placement strategy, `BALANCED` or `EFFICIENT`. Defaults to the scheduler's strategy.
+	Strategy string `protobuf:"bytes,101,opt,name=strategy,proto3" json:"strategy,omitempty"`
+	// The name of the node on which slots are placed first. If empty, there is no preference.
+	Prefer string `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`
+	// The privileges of the processor's functions, in the same format as a user's. If empty, the
+	// functions can run whatever the processor's owner can run.
+	Privileges []string `protobuf:"bytes,110,rep,name=privileges,proto3" json:"privileges,omitempty"`
+	// Secrets that workers receive as files, each as `VARIABLE=NAME`. The environment variable
+	// contains the file's path.
+	SecretFiles []string `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`
+	// If true, `minSlots` can reserve all CPUs of a node, leaving none for other processors.
+	ForceMin bool `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`
+	// An optional shell command that runs after a Node.js project is installed.
+	Build         string `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Processor) Reset() {
@@ -1264,18 +1350,20 @@ func (x *Processor) GetBuild() string {
 	return ""
 }
 
-// Code is what a processor runs, and what its environment is made of.
+// The code that a processor runs, and the settings used to build its environment.
 type Code struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Gitrepo       string                 `protobuf:"bytes,1,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
-	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"` // full hash
-	Module        string                 `protobuf:"bytes,3,opt,name=module,proto3" json:"module,omitempty"`
-	Modulepath    string                 `protobuf:"bytes,4,opt,name=modulepath,proto3" json:"modulepath,omitempty"`
-	Requirements  string                 `protobuf:"bytes,5,opt,name=requirements,proto3" json:"requirements,omitempty"`
-	Python        string                 `protobuf:"bytes,6,opt,name=python,proto3" json:"python,omitempty"`
-	Restarted     uint64                 `protobuf:"varint,7,opt,name=restarted,proto3" json:"restarted,omitempty"` // index of the meta log entry that started it
-	Overrides     []*Override            `protobuf:"bytes,20,rep,name=overrides,proto3" json:"overrides,omitempty"`
-	Build         string                 `protobuf:"bytes,21,opt,name=build,proto3" json:"build,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Gitrepo string                 `protobuf:"bytes,1,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
+	// The full commit hash.
+	Commit       string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	Module       string `protobuf:"bytes,3,opt,name=module,proto3" json:"module,omitempty"`
+	Modulepath   string `protobuf:"bytes,4,opt,name=modulepath,proto3" json:"modulepath,omitempty"`
+	Requirements string `protobuf:"bytes,5,opt,name=requirements,proto3" json:"requirements,omitempty"`
+	Python       string `protobuf:"bytes,6,opt,name=python,proto3" json:"python,omitempty"`
+	// The index of the meta log entry that started this code.
+	Restarted     uint64      `protobuf:"varint,7,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	Overrides     []*Override `protobuf:"bytes,20,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	Build         string      `protobuf:"bytes,21,opt,name=build,proto3" json:"build,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1373,14 +1461,16 @@ func (x *Code) GetBuild() string {
 	return ""
 }
 
-// Override is a function's text that is put in the place of the repository's, or
-// mixed into the module as a new function.
+// Source code that replaces a function from the repository, or adds a new function to the module.
 type Override struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Function      string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"`
-	Code          string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`        // Python: one function of that name
-	Mixin         bool                   `protobuf:"varint,3,opt,name=mixin,proto3" json:"mixin,omitempty"`     // the module has no such function
-	Version       uint64                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // rises with each change
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Function string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"`
+	// Python source code that defines one function with this name.
+	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// Whether the override adds a function that the module does not have.
+	Mixin bool `protobuf:"varint,3,opt,name=mixin,proto3" json:"mixin,omitempty"`
+	// A number that increases with each change.
+	Version       uint64 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1443,40 +1533,75 @@ func (x *Override) GetVersion() uint64 {
 	return 0
 }
 
-// Socket is an addressable endpoint in front of a task.
+// A task's address and durable mailbox.
 type Socket struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Processor      string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`  // id
-	Queue          string                 `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`          // id
-	Task           string                 `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`            // id of the task
-	Function       string                 `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`    // the function's name in the processor's module
-	Partition      uint32                 `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"` // never changes
-	Wait           bool                   `protobuf:"varint,6,opt,name=wait,proto3" json:"wait,omitempty"`
-	ScheduleType   string                 `protobuf:"bytes,7,opt,name=schedule_type,json=scheduleType,proto3" json:"schedule_type,omitempty"` // CRON or INTERVAL
-	Scheduled      bool                   `protobuf:"varint,8,opt,name=scheduled,proto3" json:"scheduled,omitempty"`                          // its schedule runs
-	Cron           string                 `protobuf:"bytes,9,opt,name=cron,proto3" json:"cron,omitempty"`
-	Interval       int64                  `protobuf:"varint,10,opt,name=interval,proto3" json:"interval,omitempty"` // seconds
-	Description    string                 `protobuf:"bytes,11,opt,name=description,proto3" json:"description,omitempty"`
-	Ordered        bool                   `protobuf:"varint,12,opt,name=ordered,proto3" json:"ordered,omitempty"`       // one call at a time, in order
-	Retries        *int32                 `protobuf:"varint,13,opt,name=retries,proto3,oneof" json:"retries,omitempty"` // overrides the processor's
-	Retrydelay     *int64                 `protobuf:"varint,14,opt,name=retrydelay,proto3,oneof" json:"retrydelay,omitempty"`
-	Timelimit      *int64                 `protobuf:"varint,15,opt,name=timelimit,proto3,oneof" json:"timelimit,omitempty"`
-	Ratelimit      string                 `protobuf:"bytes,16,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
-	Correlate      string                 `protobuf:"bytes,17,opt,name=correlate,proto3" json:"correlate,omitempty"`                                  // tracking: arguments of the same run are joined; none: the oldest of each; empty: by run where they have a common source
-	Overflow       string                 `protobuf:"bytes,18,opt,name=overflow,proto3" json:"overflow,omitempty"`                                    // block or dead_letter
-	Deleting       bool                   `protobuf:"varint,19,opt,name=deleting,proto3" json:"deleting,omitempty"`                                   // refuses calls, goes when the last one has ended
-	GateTimeout    int64                  `protobuf:"varint,20,opt,name=gate_timeout,json=gateTimeout,proto3" json:"gate_timeout,omitempty"`          // milliseconds an arrival may wait at its gate for the others; 0: for ever
-	Binding        string                 `protobuf:"bytes,41,opt,name=binding,proto3" json:"binding,omitempty"`                                      // what of its queue it takes: a routing key, of a topic queue a pattern; empty: its name
-	NoRetry        []string               `protobuf:"bytes,42,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`                       // types of errors that are not tried again, with those of the processor
-	KeepAge        int64                  `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`                      // milliseconds that a finished or cancelled call is kept; 0: what its queue says
-	KeepCalls      int64                  `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`                // finished calls, and as many cancelled ones, that it keeps; 0: likewise
-	DeadAge        int64                  `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`                      // milliseconds that a failed or expired call is kept; 0: likewise
-	DeadCalls      int64                  `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`                // failed calls, and as many expired ones, that it keeps; 0: likewise
-	Timezone       string                 `protobuf:"bytes,30,opt,name=timezone,proto3" json:"timezone,omitempty"`                                    // of the cron line, like Europe/Berlin; empty: UTC
-	Missed         string                 `protobuf:"bytes,31,opt,name=missed,proto3" json:"missed,omitempty"`                                        // what becomes of ticks that nobody was there for: skip or run_once; empty: skip
-	Overlap        string                 `protobuf:"bytes,32,opt,name=overlap,proto3" json:"overlap,omitempty"`                                      // what a tick does while the call of the one before has not ended: queue or skip; empty: queue
-	ScheduleData   string                 `protobuf:"bytes,33,opt,name=schedule_data,json=scheduleData,proto3" json:"schedule_data,omitempty"`        // JSON text: what the schedule's calls get; empty: the tick's nominal time, if the function takes an argument
-	SchedulePaused bool                   `protobuf:"varint,34,opt,name=schedule_paused,json=schedulePaused,proto3" json:"schedule_paused,omitempty"` // no ticks while it is
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The queue's ID.
+	Queue string `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
+	// The task's ID.
+	Task string `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
+	// The function's name in the processor's module.
+	Function string `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`
+	// The partition that stores the socket. It never changes.
+	Partition uint32 `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
+	Wait      bool   `protobuf:"varint,6,opt,name=wait,proto3" json:"wait,omitempty"`
+	// `CRON` or `INTERVAL`.
+	ScheduleType string `protobuf:"bytes,7,opt,name=schedule_type,json=scheduleType,proto3" json:"schedule_type,omitempty"`
+	// Whether the socket's schedule is enabled.
+	Scheduled bool   `protobuf:"varint,8,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	Cron      string `protobuf:"bytes,9,opt,name=cron,proto3" json:"cron,omitempty"`
+	// The schedule's interval in seconds.
+	Interval    int64  `protobuf:"varint,10,opt,name=interval,proto3" json:"interval,omitempty"`
+	Description string `protobuf:"bytes,11,opt,name=description,proto3" json:"description,omitempty"`
+	// If true, calls run one at a time, in order.
+	Ordered bool `protobuf:"varint,12,opt,name=ordered,proto3" json:"ordered,omitempty"`
+	// Overrides the processor's `retries`.
+	Retries    *int32 `protobuf:"varint,13,opt,name=retries,proto3,oneof" json:"retries,omitempty"`
+	Retrydelay *int64 `protobuf:"varint,14,opt,name=retrydelay,proto3,oneof" json:"retrydelay,omitempty"`
+	Timelimit  *int64 `protobuf:"varint,15,opt,name=timelimit,proto3,oneof" json:"timelimit,omitempty"`
+	Ratelimit  string `protobuf:"bytes,16,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
+	// How the gate joins arguments. `tracking` joins arguments from the same run, and `none` joins
+	// the oldest value of each input. If empty, inputs that have a common source are joined by run.
+	Correlate string `protobuf:"bytes,17,opt,name=correlate,proto3" json:"correlate,omitempty"`
+	// `block` or `dead_letter`.
+	Overflow string `protobuf:"bytes,18,opt,name=overflow,proto3" json:"overflow,omitempty"`
+	// Whether the socket is being deleted. It rejects new calls, and is removed when its last call
+	// completes.
+	Deleting bool `protobuf:"varint,19,opt,name=deleting,proto3" json:"deleting,omitempty"`
+	// How long a message can wait at the gate for the other arguments, in milliseconds. If 0, there
+	// is no limit.
+	GateTimeout int64 `protobuf:"varint,20,opt,name=gate_timeout,json=gateTimeout,proto3" json:"gate_timeout,omitempty"`
+	// The routing key that the socket receives from its queue, or a pattern for a topic queue.
+	// Defaults to the socket's name.
+	Binding string `protobuf:"bytes,41,opt,name=binding,proto3" json:"binding,omitempty"`
+	// Error types that are not retried, in addition to those set on the processor.
+	NoRetry []string `protobuf:"bytes,42,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
+	// How long finished and cancelled calls are retained, in milliseconds. If 0, the queue's setting
+	// applies.
+	KeepAge int64 `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`
+	// The number of finished calls to retain. The same limit applies separately to cancelled calls.
+	// If 0, the queue's setting applies.
+	KeepCalls int64 `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`
+	// How long failed and expired calls are retained, in milliseconds. If 0, the queue's setting
+	// applies.
+	DeadAge int64 `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`
+	// The number of failed calls to retain. The same limit applies separately to expired calls. If 0,
+	// the queue's setting applies.
+	DeadCalls int64 `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`
+	// The time zone of the cron expression, such as `Europe/Berlin`. Defaults to UTC.
+	Timezone string `protobuf:"bytes,30,opt,name=timezone,proto3" json:"timezone,omitempty"`
+	// How to handle missed ticks, either `skip` (the default) or `run_once`.
+	Missed string `protobuf:"bytes,31,opt,name=missed,proto3" json:"missed,omitempty"`
+	// How to handle a tick while the previous tick's call has not completed, either `queue` (the
+	// default) or `skip`.
+	Overlap string `protobuf:"bytes,32,opt,name=overlap,proto3" json:"overlap,omitempty"`
+	// The input of scheduled calls, as JSON. If empty, a function that takes an argument receives the
+	// tick's scheduled time.
+	ScheduleData string `protobuf:"bytes,33,opt,name=schedule_data,json=scheduleData,proto3" json:"schedule_data,omitempty"`
+	// Whether the schedule is paused. A paused schedule has no ticks.
+	SchedulePaused bool `protobuf:"varint,34,opt,name=schedule_paused,json=schedulePaused,proto3" json:"schedule_paused,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1728,18 +1853,24 @@ func (x *Socket) GetSchedulePaused() bool {
 	return false
 }
 
-// Plug is a link from a source socket to a target socket.
+// A connection from a source socket to a target socket.
 type Plug struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`         // RESULT or ERROR
-	Source        string                 `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`     // socket id
-	Target        string                 `protobuf:"bytes,3,opt,name=target,proto3" json:"target,omitempty"`     // socket id
-	Argument      string                 `protobuf:"bytes,4,opt,name=argument,proto3" json:"argument,omitempty"` // argument of the target's task; empty: the first
-	Queue         string                 `protobuf:"bytes,5,opt,name=queue,proto3" json:"queue,omitempty"`
-	Processor     string                 `protobuf:"bytes,6,opt,name=processor,proto3" json:"processor,omitempty"`
-	Description   string                 `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
-	Added         uint64                 `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"` // index of the meta log entry that added it: plugs are in this order
-	Place         uint32                 `protobuf:"varint,9,opt,name=place,proto3" json:"place,omitempty"` // among those that the same entry added
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `RESULT` or `ERROR`.
+	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	// The source socket's ID.
+	Source string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	// The target socket's ID.
+	Target string `protobuf:"bytes,3,opt,name=target,proto3" json:"target,omitempty"`
+	// The argument of the target task that receives the value. Defaults to the first argument.
+	Argument    string `protobuf:"bytes,4,opt,name=argument,proto3" json:"argument,omitempty"`
+	Queue       string `protobuf:"bytes,5,opt,name=queue,proto3" json:"queue,omitempty"`
+	Processor   string `protobuf:"bytes,6,opt,name=processor,proto3" json:"processor,omitempty"`
+	Description string `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
+	// The index of the meta log entry that added the plug. Plugs are ordered by this index.
+	Added uint64 `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`
+	// The plug's position among those added by the same log entry.
+	Place         uint32 `protobuf:"varint,9,opt,name=place,proto3" json:"place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1837,17 +1968,21 @@ func (x *Plug) GetPlace() uint32 {
 	return 0
 }
 
-// Task is a function in a processor's module.
+// A function in a processor's module.
 type Task struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
-	Module        string                 `protobuf:"bytes,2,opt,name=module,proto3" json:"module,omitempty"`
-	Gitrepo       string                 `protobuf:"bytes,3,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
-	Function      string                 `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`
-	Mixin         bool                   `protobuf:"varint,5,opt,name=mixin,proto3" json:"mixin,omitempty"`
-	Source        string                 `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"` // the function's text in the repository
-	Code          string                 `protobuf:"bytes,7,opt,name=code,proto3" json:"code,omitempty"`     // text put in its place
-	Doc           string                 `protobuf:"bytes,8,opt,name=doc,proto3" json:"doc,omitempty"`       // the function's docstring
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Module    string `protobuf:"bytes,2,opt,name=module,proto3" json:"module,omitempty"`
+	Gitrepo   string `protobuf:"bytes,3,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
+	Function  string `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`
+	Mixin     bool   `protobuf:"varint,5,opt,name=mixin,proto3" json:"mixin,omitempty"`
+	// The function's source code in the repository.
+	Source string `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
+	// The code that overrides `source`.
+	Code string `protobuf:"bytes,7,opt,name=code,proto3" json:"code,omitempty"`
+	// The function's docstring.
+	Doc           string `protobuf:"bytes,8,opt,name=doc,proto3" json:"doc,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1938,15 +2073,19 @@ func (x *Task) GetDoc() string {
 	return ""
 }
 
-// Argument is one parameter of a task.
+// A parameter of a task.
 type Argument struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Task          string                 `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"` // id
-	Position      int32                  `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
-	Kind          ArgumentKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
-	HasDefault    bool                   `protobuf:"varint,4,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
-	DefaultText   string                 `protobuf:"bytes,5,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"` // as written in the code
-	Type          string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`                                  // JSON types that the code declares, like integer, or string[] null; empty: any
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The task's ID.
+	Task       string       `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"`
+	Position   int32        `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	Kind       ArgumentKind `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.ArgumentKind" json:"kind,omitempty"`
+	HasDefault bool         `protobuf:"varint,4,opt,name=has_default,json=hasDefault,proto3" json:"has_default,omitempty"`
+	// The default value as written in the source code.
+	DefaultText string `protobuf:"bytes,5,opt,name=default_text,json=defaultText,proto3" json:"default_text,omitempty"`
+	// The JSON types that the code declares, such as `integer` or `string[] null`. If empty, any type
+	// is allowed.
+	Type          string `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2023,28 +2162,43 @@ func (x *Argument) GetType() string {
 	return ""
 }
 
-// Node is one machine of the network.
+// A machine in the network.
 type Node struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hostname      string                 `protobuf:"bytes,1,opt,name=hostname,proto3" json:"hostname,omitempty"`
-	Cpus          int32                  `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
-	Memsize       int64                  `protobuf:"varint,3,opt,name=memsize,proto3" json:"memsize,omitempty"`     // bytes
-	Freemem       int64                  `protobuf:"varint,4,opt,name=freemem,proto3" json:"freemem,omitempty"`     // bytes
-	Memused       float64                `protobuf:"fixed64,5,opt,name=memused,proto3" json:"memused,omitempty"`    // percent
-	Disksize      int64                  `protobuf:"varint,6,opt,name=disksize,proto3" json:"disksize,omitempty"`   // bytes
-	Diskusage     int64                  `protobuf:"varint,7,opt,name=diskusage,proto3" json:"diskusage,omitempty"` // bytes used
-	Cpuload       float64                `protobuf:"fixed64,8,opt,name=cpuload,proto3" json:"cpuload,omitempty"`    // 1-minute load average
-	Boot          uint64                 `protobuf:"varint,9,opt,name=boot,proto3" json:"boot,omitempty"`           // raised at each start of the node process
-	ApiAddress    string                 `protobuf:"bytes,10,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
-	PeerAddress   string                 `protobuf:"bytes,11,opt,name=peer_address,json=peerAddress,proto3" json:"peer_address,omitempty"`
-	GossipAddress string                 `protobuf:"bytes,12,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
-	Version       string                 `protobuf:"bytes,13,opt,name=version,proto3" json:"version,omitempty"`
-	Scheduler     string                 `protobuf:"bytes,14,opt,name=scheduler,proto3" json:"scheduler,omitempty"`                            // id; an update may give its name
-	DownSince     int64                  `protobuf:"varint,15,opt,name=down_since,json=downSince,proto3" json:"down_since,omitempty"`          // microseconds since 1970, UTC, from the log; 0: it is up
-	FeatureLevel  uint32                 `protobuf:"varint,16,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the highest that its build supports
-	LevelSince    int64                  `protobuf:"varint,17,opt,name=level_since,json=levelSince,proto3" json:"level_since,omitempty"`       // microseconds since 1970, UTC, from the log: since when it supports that; 0: not known
-	Labels        []string               `protobuf:"bytes,31,rep,name=labels,proto3" json:"labels,omitempty"`                                  // what it was started with: KEY=VALUE
-	Isolation     string                 `protobuf:"bytes,30,opt,name=isolation,proto3" json:"isolation,omitempty"`                            // what keeps functions from its files and from each other's: user, others, space, admins or none; empty: an earlier release
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Hostname string                 `protobuf:"bytes,1,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	Cpus     int32                  `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	// Total memory in bytes.
+	Memsize int64 `protobuf:"varint,3,opt,name=memsize,proto3" json:"memsize,omitempty"`
+	// Free memory in bytes.
+	Freemem int64 `protobuf:"varint,4,opt,name=freemem,proto3" json:"freemem,omitempty"`
+	// Memory usage as a percentage.
+	Memused float64 `protobuf:"fixed64,5,opt,name=memused,proto3" json:"memused,omitempty"`
+	// Total disk space in bytes.
+	Disksize int64 `protobuf:"varint,6,opt,name=disksize,proto3" json:"disksize,omitempty"`
+	// Used disk space in bytes.
+	Diskusage int64 `protobuf:"varint,7,opt,name=diskusage,proto3" json:"diskusage,omitempty"`
+	// The 1-minute load average.
+	Cpuload float64 `protobuf:"fixed64,8,opt,name=cpuload,proto3" json:"cpuload,omitempty"`
+	// A number that increases each time the node process starts.
+	Boot          uint64 `protobuf:"varint,9,opt,name=boot,proto3" json:"boot,omitempty"`
+	ApiAddress    string `protobuf:"bytes,10,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
+	PeerAddress   string `protobuf:"bytes,11,opt,name=peer_address,json=peerAddress,proto3" json:"peer_address,omitempty"`
+	GossipAddress string `protobuf:"bytes,12,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
+	Version       string `protobuf:"bytes,13,opt,name=version,proto3" json:"version,omitempty"`
+	// The scheduler's ID. An update can specify its name instead.
+	Scheduler string `protobuf:"bytes,14,opt,name=scheduler,proto3" json:"scheduler,omitempty"`
+	// When the node went down, in Unix microseconds (log time), or 0 if it is up.
+	DownSince int64 `protobuf:"varint,15,opt,name=down_since,json=downSince,proto3" json:"down_since,omitempty"`
+	// The highest feature level that the node's build supports.
+	FeatureLevel uint32 `protobuf:"varint,16,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// The time since which the node has supported that level, in Unix microseconds (log time), or 0
+	// if unknown.
+	LevelSince int64 `protobuf:"varint,17,opt,name=level_since,json=levelSince,proto3" json:"level_since,omitempty"`
+	// The labels that the node was started with, each as `KEY=VALUE`.
+	Labels []string `protobuf:"bytes,31,rep,name=labels,proto3" json:"labels,omitempty"`
+	// How functions are isolated from the node's files and from each other's files. One of `user`,
+	// `others`, `space`, `admins` or `none`. Empty if the node runs an earlier release.
+	Isolation     string `protobuf:"bytes,30,opt,name=isolation,proto3" json:"isolation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2212,14 +2366,15 @@ func (x *Node) GetIsolation() string {
 	return ""
 }
 
-// Agent is the part of a node that deploys processors there.
+// The component of a node that deploys processors on it.
 type Agent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"` // node id
-	Hostname      string                 `protobuf:"bytes,2,opt,name=hostname,proto3" json:"hostname,omitempty"`
-	Cpus          int32                  `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"`
-	Port          int32                  `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
-	Pid           int32                  `protobuf:"varint,5,opt,name=pid,proto3" json:"pid,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's ID.
+	Node          string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Hostname      string `protobuf:"bytes,2,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	Cpus          int32  `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	Port          int32  `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
+	Pid           int32  `protobuf:"varint,5,opt,name=pid,proto3" json:"pid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2289,23 +2444,31 @@ func (x *Agent) GetPid() int32 {
 	return 0
 }
 
-// Worker is one operating-system process that runs a processor's code.
+// An operating-system process that runs a processor's code.
 type Worker struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Agent      string                 `protobuf:"bytes,1,opt,name=agent,proto3" json:"agent,omitempty"`
-	Node       string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`             // node id
-	Processor  string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"`   // id
-	Deployment string                 `protobuf:"bytes,4,opt,name=deployment,proto3" json:"deployment,omitempty"` // id
-	Hostname   string                 `protobuf:"bytes,5,opt,name=hostname,proto3" json:"hostname,omitempty"`
-	Process    int32                  `protobuf:"varint,6,opt,name=process,proto3" json:"process,omitempty"` // pid
-	Workerdir  string                 `protobuf:"bytes,7,opt,name=workerdir,proto3" json:"workerdir,omitempty"`
-	Commit     string                 `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
-	Slot       int32                  `protobuf:"varint,9,opt,name=slot,proto3" json:"slot,omitempty"`
-	// What its node says of it now, to who lists workers:
-	Memory        int64  `protobuf:"varint,10,opt,name=memory,proto3" json:"memory,omitempty"`   // bytes that it and what it started have
-	Cputime       int64  `protobuf:"varint,11,opt,name=cputime,proto3" json:"cputime,omitempty"` // milliseconds of CPU time that they took
-	Calls         int64  `protobuf:"varint,12,opt,name=calls,proto3" json:"calls,omitempty"`     // that it has ended
-	State         string `protobuf:"bytes,13,opt,name=state,proto3" json:"state,omitempty"`      // busy, lending, waiting, idle or parked
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Agent string                 `protobuf:"bytes,1,opt,name=agent,proto3" json:"agent,omitempty"`
+	// The node's ID.
+	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// The processor's ID.
+	Processor string `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The deployment's ID.
+	Deployment string `protobuf:"bytes,4,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	Hostname   string `protobuf:"bytes,5,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	// The process ID.
+	Process   int32  `protobuf:"varint,6,opt,name=process,proto3" json:"process,omitempty"`
+	Workerdir string `protobuf:"bytes,7,opt,name=workerdir,proto3" json:"workerdir,omitempty"`
+	Commit    string `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
+	Slot      int32  `protobuf:"varint,9,opt,name=slot,proto3" json:"slot,omitempty"`
+	// The memory used by the worker and its subprocesses, in bytes. This field and the following ones
+	// are reported by the node when workers are listed.
+	Memory int64 `protobuf:"varint,10,opt,name=memory,proto3" json:"memory,omitempty"`
+	// The CPU time used by the worker and its subprocesses, in milliseconds.
+	Cputime int64 `protobuf:"varint,11,opt,name=cputime,proto3" json:"cputime,omitempty"`
+	// The number of calls that the worker has completed.
+	Calls int64 `protobuf:"varint,12,opt,name=calls,proto3" json:"calls,omitempty"`
+	// One of `busy`, `lending`, `waiting`, `idle` or `parked`. See SlotInfo.state.
+	State         string `protobuf:"bytes,13,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2431,19 +2594,29 @@ func (x *Worker) GetState() string {
 	return ""
 }
 
-// Deployment is the placement of some of a processor's slots on a node.
+// The placement of some of a processor's slots on one node.
 type Deployment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`           // node id
-	Hostname      string                 `protobuf:"bytes,3,opt,name=hostname,proto3" json:"hostname,omitempty"`
-	Cpus          int32                  `protobuf:"varint,4,opt,name=cpus,proto3" json:"cpus,omitempty"`                                 // slots placed there
-	Epoch         uint64                 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`                               // index of the meta log entry that placed it
-	Running       int32                  `protobuf:"varint,6,opt,name=running,proto3" json:"running,omitempty"`                           // slots that can take calls
-	NextStatus    string                 `protobuf:"bytes,7,opt,name=next_status,json=nextStatus,proto3" json:"next_status,omitempty"`    // of code that is to take the place of what serves: building, ready, failed; empty: none, or not begun
-	NextMessage   string                 `protobuf:"bytes,8,opt,name=next_message,json=nextMessage,proto3" json:"next_message,omitempty"` // why
-	Unbuilt       bool                   `protobuf:"varint,9,opt,name=unbuilt,proto3" json:"unbuilt,omitempty"`                           // it failed because its environment cannot be built
-	Kept          int32                  `protobuf:"varint,10,opt,name=kept,proto3" json:"kept,omitempty"`                                // slots that keep their CPU and their worker
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The node's ID.
+	Node     string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Hostname string `protobuf:"bytes,3,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	// The number of slots placed on the node.
+	Cpus int32 `protobuf:"varint,4,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	// The index of the meta log entry that placed the deployment.
+	Epoch uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The number of slots that can accept calls.
+	Running int32 `protobuf:"varint,6,opt,name=running,proto3" json:"running,omitempty"`
+	// The status of the code that will replace the serving code: `building`, `ready` or `failed`.
+	// Empty if there is no such code or its build has not started.
+	NextStatus string `protobuf:"bytes,7,opt,name=next_status,json=nextStatus,proto3" json:"next_status,omitempty"`
+	// The reason for `nextStatus`.
+	NextMessage string `protobuf:"bytes,8,opt,name=next_message,json=nextMessage,proto3" json:"next_message,omitempty"`
+	// Whether the deployment failed because its environment could not be built.
+	Unbuilt bool `protobuf:"varint,9,opt,name=unbuilt,proto3" json:"unbuilt,omitempty"`
+	// The number of slots that reserve their CPU and worker.
+	Kept          int32 `protobuf:"varint,10,opt,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2548,18 +2721,27 @@ func (x *Deployment) GetKept() int32 {
 	return 0
 }
 
-// User is somebody who may do what their privileges and those of their roles say.
+// A user account. Its permissions come from its own privileges and those of its roles.
 type User struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Email         string                 `protobuf:"bytes,1,opt,name=email,proto3" json:"email,omitempty"`
-	PasswordHash  []byte                 `protobuf:"bytes,2,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"` // never shown
-	Privileges    []string               `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`                         // a right, or a right and the names it is for: RUN_TASK billing.*
-	Revoked       []string               `protobuf:"bytes,4,rep,name=revoked,proto3" json:"revoked,omitempty"`                               // likewise: taken away, whoever gives it
-	Roles         []string               `protobuf:"bytes,5,rep,name=roles,proto3" json:"roles,omitempty"`                                   // names
-	NotBefore     int64                  `protobuf:"varint,6,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`         // microseconds since 1970, UTC, from the log: tokens made earlier are dead
-	Service       bool                   `protobuf:"varint,7,opt,name=service,proto3" json:"service,omitempty"`                              // a program: it has tokens and no password
-	Password      string                 `protobuf:"bytes,8,opt,name=password,proto3" json:"password,omitempty"`                             // in requests alone: a node keeps its hash
-	Inherits      bool                   `protobuf:"varint,9,opt,name=inherits,proto3" json:"inherits,omitempty"`                            // also owns what had this owner before the user was added
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Email string                 `protobuf:"bytes,1,opt,name=email,proto3" json:"email,omitempty"`
+	// The password hash. Never returned.
+	PasswordHash []byte `protobuf:"bytes,2,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"`
+	// The granted permissions. Each is a permission, optionally followed by the names that it applies
+	// to, such as `RUN_TASK billing.*`.
+	Privileges []string `protobuf:"bytes,3,rep,name=privileges,proto3" json:"privileges,omitempty"`
+	// The denied permissions, in the same format as `privileges`. They override any grant.
+	Revoked []string `protobuf:"bytes,4,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	// The names of the user's roles.
+	Roles []string `protobuf:"bytes,5,rep,name=roles,proto3" json:"roles,omitempty"`
+	// Tokens created before this time, in Unix microseconds (log time), are invalid.
+	NotBefore int64 `protobuf:"varint,6,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	// Whether this is a service account, which has tokens but no password.
+	Service bool `protobuf:"varint,7,opt,name=service,proto3" json:"service,omitempty"`
+	// The password. Used only in requests. Nodes store only its hash.
+	Password string `protobuf:"bytes,8,opt,name=password,proto3" json:"password,omitempty"`
+	// Whether the user also owns what was created under this owner name before the account existed.
+	Inherits      bool `protobuf:"varint,9,opt,name=inherits,proto3" json:"inherits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2658,8 +2840,9 @@ func (x *User) GetInherits() bool {
 }
 
 type Role struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Privileges    []string               `protobuf:"bytes,1,rep,name=privileges,proto3" json:"privileges,omitempty"` // as a user's
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The granted permissions, in the same format as a user's.
+	Privileges    []string `protobuf:"bytes,1,rep,name=privileges,proto3" json:"privileges,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2701,16 +2884,24 @@ func (x *Role) GetPrivileges() []string {
 	return nil
 }
 
-// Token lets whoever has it act for a user. Its name is what it begins with.
+// A bearer token that authenticates as a user. The object's name is the token's prefix.
 type Token struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`             // id
-	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`             // SHA-256 of the secret part; never shown
-	Ends          int64                  `protobuf:"varint,3,opt,name=ends,proto3" json:"ends,omitempty"`            // microseconds since 1970, UTC; 0: never
-	Privileges    []string               `protobuf:"bytes,4,rep,name=privileges,proto3" json:"privileges,omitempty"` // what it is good for, of what its user may do; none: all of it
-	Description   string                 `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
-	Sliding       bool                   `protobuf:"varint,6,opt,name=sliding,proto3" json:"sliding,omitempty"` // its end moves on while it is used
-	Parent        string                 `protobuf:"bytes,7,opt,name=parent,proto3" json:"parent,omitempty"`    // name of the restricted token that created it; it is valid only while that one is
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The user's ID.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The SHA-256 hash of the token's secret. Never returned.
+	Hash []byte `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
+	// When the token expires, in Unix microseconds, or 0 if it never expires.
+	Ends int64 `protobuf:"varint,3,opt,name=ends,proto3" json:"ends,omitempty"`
+	// Restricts the token to this subset of its user's permissions. If empty, the token has all of
+	// them.
+	Privileges  []string `protobuf:"bytes,4,rep,name=privileges,proto3" json:"privileges,omitempty"`
+	Description string   `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
+	// Whether using the token extends its expiry time.
+	Sliding bool `protobuf:"varint,6,opt,name=sliding,proto3" json:"sliding,omitempty"`
+	// The name of the restricted token that created this token. This token is valid only while its
+	// parent is valid.
+	Parent        string `protobuf:"bytes,7,opt,name=parent,proto3" json:"parent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2794,13 +2985,16 @@ func (x *Token) GetParent() string {
 	return ""
 }
 
-// Secret is a value that functions get and nobody is shown.
+// A value that is passed to functions and is never shown to users.
 type Secret struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sealed        []byte                 `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"` // the value, encrypted with a key that no log has; never shown
-	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`   // in requests alone: a node seals it
-	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
-	UsedBy        []string               `protobuf:"bytes,4,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"` // names of processors that have it; filled in when it is read
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The value, encrypted with a key that is not stored in any log. Never returned.
+	Sealed []byte `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	// The plaintext value. Used only in requests. The node encrypts it.
+	Value       string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	Description string `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
+	// The names of the processors that use the secret. Set only in responses.
+	UsedBy        []string `protobuf:"bytes,4,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2863,22 +3057,32 @@ func (x *Secret) GetUsedBy() []string {
 	return nil
 }
 
-// Audited is a change of the model that was carried out: who made it, and when.
+// An audit log entry, which records a change to the model, who made it and when.
 type Audited struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`    // of the meta log's entry
-	Place         uint32                 `protobuf:"varint,2,opt,name=place,proto3" json:"place,omitempty"`    // among the changes of that entry
-	Time          int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`      // microseconds since 1970, UTC, from the log
-	User          string                 `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`       // empty: the network itself
-	Token         string                 `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`     // id of the user's token; empty: they needed none
-	Address       string                 `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"` // where they asked from
-	Node          string                 `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`       // name of the node that they asked
-	Verb          string                 `protobuf:"bytes,8,opt,name=verb,proto3" json:"verb,omitempty"`       // add, update or delete
-	Kind          Kind                   `protobuf:"varint,9,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"`
-	Id            string                 `protobuf:"bytes,11,opt,name=id,proto3" json:"id,omitempty"`
-	Fields        []string               `protobuf:"bytes,12,rep,name=fields,proto3" json:"fields,omitempty"` // that changed, never their values
-	Commit        string                 `protobuf:"bytes,13,opt,name=commit,proto3" json:"commit,omitempty"` // of a processor: full hash of the code asked for since; empty: the change left it as it was
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the meta log entry.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The position of this change within the log entry.
+	Place uint32 `protobuf:"varint,2,opt,name=place,proto3" json:"place,omitempty"`
+	// When the change was made, in Unix microseconds (log time).
+	Time int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
+	// The user who made the change. Empty if the network itself made it.
+	User string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	// The ID of the user's token. Empty if no token was required.
+	Token string `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
+	// The client's address.
+	Address string `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"`
+	// The name of the node that received the request.
+	Node string `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
+	// One of `add`, `update` or `delete`.
+	Verb string `protobuf:"bytes,8,opt,name=verb,proto3" json:"verb,omitempty"`
+	Kind Kind   `protobuf:"varint,9,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	Name string `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"`
+	Id   string `protobuf:"bytes,11,opt,name=id,proto3" json:"id,omitempty"`
+	// The names of the changed fields. Their values are never included.
+	Fields []string `protobuf:"bytes,12,rep,name=fields,proto3" json:"fields,omitempty"`
+	// For a processor, the full hash of the newly requested code. Empty if the code did not change.
+	Commit        string `protobuf:"bytes,13,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3048,23 +3252,37 @@ func (x *Privilege) GetRight() string {
 	return ""
 }
 
-// Sink is a place outside of the network where the ended calls of sockets arrive.
+// An external destination to which completed calls are exported.
 type Sink struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	To          string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`           // file:///DIR, postgres://USER@HOST/DATABASE, redis://HOST, s3://HOST/BUCKET; without a password
-	Sockets     []string               `protobuf:"bytes,2,rep,name=sockets,proto3" json:"sockets,omitempty"` // names, in which * stands for any text; none: all
-	Secret      string                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`   // name of the password; empty: it needs none
-	Description string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
-	// What the partitions say of it now, to who lists sinks:
-	Behind        int64           `protobuf:"varint,10,opt,name=behind,proto3" json:"behind,omitempty"`        // ended calls that have not arrived there
-	Since         int64           `protobuf:"varint,11,opt,name=since,proto3" json:"since,omitempty"`          // microseconds since 1970, UTC: when the first of them ended; 0: there are none
-	Arrived       int64           `protobuf:"varint,12,opt,name=arrived,proto3" json:"arrived,omitempty"`      // calls so far
-	Missed        int64           `protobuf:"varint,13,opt,name=missed,proto3" json:"missed,omitempty"`        // calls that will never arrive, since it was down for too long or refused them
-	Reason        string          `protobuf:"bytes,18,opt,name=reason,proto3" json:"reason,omitempty"`         // why the last of these did not
-	Error         string          `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`           // why it does not take them now; empty: it does
-	Failing       int64           `protobuf:"varint,15,opt,name=failing,proto3" json:"failing,omitempty"`      // microseconds since 1970, UTC: since when it does not; 0: it does
-	Progress      []*SinkProgress `protobuf:"bytes,16,rep,name=progress,proto3" json:"progress,omitempty"`     // by socket, to who looks at one sink
-	Silent        []uint32        `protobuf:"varint,17,rep,packed,name=silent,proto3" json:"silent,omitempty"` // partitions that gave no answer: what they know is missing above
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The destination URL, without a password: `file:///DIR`, `postgres://USER@HOST/DATABASE`,
+	// `redis://HOST` or `s3://HOST/BUCKET`.
+	To string `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	// The names of the sockets to export, with `*` as a wildcard. If empty, all sockets are exported.
+	Sockets []string `protobuf:"bytes,2,rep,name=sockets,proto3" json:"sockets,omitempty"`
+	// The name of the secret that contains the password. Empty if no password is required.
+	Secret      string `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
+	Description string `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	// The number of completed calls that are waiting to be exported. This field and the following
+	// ones are reported by the partitions when sinks are read.
+	Behind int64 `protobuf:"varint,10,opt,name=behind,proto3" json:"behind,omitempty"`
+	// When the oldest of the waiting calls completed, in Unix microseconds, or 0 if none are waiting.
+	Since int64 `protobuf:"varint,11,opt,name=since,proto3" json:"since,omitempty"`
+	// The number of calls exported so far.
+	Arrived int64 `protobuf:"varint,12,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	// The number of calls that will never be exported, because the destination rejected them or was
+	// down for too long.
+	Missed int64 `protobuf:"varint,13,opt,name=missed,proto3" json:"missed,omitempty"`
+	// Why the most recently missed call was not exported.
+	Reason string `protobuf:"bytes,18,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Why the destination is not accepting calls. Empty if there is no error.
+	Error string `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`
+	// When the sink started failing, in Unix microseconds, or 0 if it is not failing.
+	Failing int64 `protobuf:"varint,15,opt,name=failing,proto3" json:"failing,omitempty"`
+	// The progress for each socket. Set only when a single sink is requested.
+	Progress []*SinkProgress `protobuf:"bytes,16,rep,name=progress,proto3" json:"progress,omitempty"`
+	// The partitions that did not respond. Their data is omitted from the other fields.
+	Silent        []uint32 `protobuf:"varint,17,rep,packed,name=silent,proto3" json:"silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3190,22 +3408,32 @@ func (x *Sink) GetSilent() []uint32 {
 	return nil
 }
 
-// SinkProgress is how far a sink has got with the ended calls of one socket.
+// A sink's progress in exporting the completed calls of one socket.
 type SinkProgress struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Sink    string                 `protobuf:"bytes,1,opt,name=sink,proto3" json:"sink,omitempty"`     // id
-	Socket  string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"` // id
-	Next    uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`    // number of the call that is due there, in the order in which the socket's calls ended
-	Arrived int64                  `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"`
-	Missed  int64                  `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`
-	Error   string                 `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`      // why it does not take the call; empty: it does
-	Failing int64                  `protobuf:"varint,7,opt,name=failing,proto3" json:"failing,omitempty"` // microseconds since 1970, UTC, from the log: since when; 0: it takes them
-	Last    int64                  `protobuf:"varint,8,opt,name=last,proto3" json:"last,omitempty"`       // likewise: when calls arrived last; 0: none has
-	Reason  string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`    // why the last one that is missed will never arrive
-	// Filled in when it is read:
-	Name          string `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"`      // of the socket
-	Behind        int64  `protobuf:"varint,11,opt,name=behind,proto3" json:"behind,omitempty"` // ended calls that have not arrived
-	Since         int64  `protobuf:"varint,12,opt,name=since,proto3" json:"since,omitempty"`   // microseconds since 1970, UTC: when the first of them ended
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The sink's ID.
+	Sink string `protobuf:"bytes,1,opt,name=sink,proto3" json:"sink,omitempty"`
+	// The socket's ID.
+	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The sequence number of the next call to export. A socket's calls are numbered in order of
+	// completion.
+	Next    uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
+	Arrived int64  `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	Missed  int64  `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`
+	// Why the sink is not accepting the call. Empty if there is no error.
+	Error string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
+	// When the sink started failing, in Unix microseconds (log time), or 0 if it is not failing.
+	Failing int64 `protobuf:"varint,7,opt,name=failing,proto3" json:"failing,omitempty"`
+	// When calls were last exported, in Unix microseconds (log time), or 0 if none have been.
+	Last int64 `protobuf:"varint,8,opt,name=last,proto3" json:"last,omitempty"`
+	// Why the most recently missed call will never be exported.
+	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The socket's name. This field and the following ones are set only in responses.
+	Name string `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"`
+	// The number of completed calls that are waiting to be exported.
+	Behind int64 `protobuf:"varint,11,opt,name=behind,proto3" json:"behind,omitempty"`
+	// When the oldest of the waiting calls completed, in Unix microseconds.
+	Since         int64 `protobuf:"varint,12,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3325,20 +3553,35 @@ func (x *SinkProgress) GetSince() int64 {
 }
 
 type Network struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	NetworkId     string                 `protobuf:"bytes,1,opt,name=network_id,json=networkId,proto3" json:"network_id,omitempty"`
-	Partitions    uint32                 `protobuf:"varint,2,opt,name=partitions,proto3" json:"partitions,omitempty"`
-	KeepAge       int64                  `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`                // milliseconds that a finished or cancelled call is kept; 0: the default
-	KeepCalls     int64                  `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`          // finished calls, and as many cancelled ones, that a socket keeps; 0: likewise
-	DeadAge       int64                  `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`                // milliseconds that a failed or expired call is kept; 0: likewise
-	DeadCalls     int64                  `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`          // failed calls, and as many expired ones, that a socket keeps; 0: likewise
-	FeatureLevel  uint32                 `protobuf:"varint,55,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // what its nodes may make use of; it never falls
-	Paused        bool                   `protobuf:"varint,56,opt,name=paused,proto3" json:"paused,omitempty"`                                 // no slots and no ticks of schedules, until it is resumed
-	BackupAt      int64                  `protobuf:"varint,57,opt,name=backup_at,json=backupAt,proto3" json:"backup_at,omitempty"`             // microseconds since 1970, UTC: when the last backup began that was kept; 0: there was none
-	FormerIds     []string               `protobuf:"bytes,58,rep,name=former_ids,json=formerIds,proto3" json:"former_ids,omitempty"`           // of the networks that it goes on from, by backups; the oldest first
-	Access        string                 `protobuf:"bytes,60,opt,name=access,proto3" json:"access,omitempty"`                                  // open: everybody may do everything; closed: what they have the rights for; empty: open
-	Apart         bool                   `protobuf:"varint,61,opt,name=apart,proto3" json:"apart,omitempty"`                                   // processors get apart when somebody who is no admin changes their code
-	Repositories  []*Repository          `protobuf:"bytes,100,rep,name=repositories,proto3" json:"repositories,omitempty"`                     // where code may come from, and where not; none: anywhere
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	NetworkId  string                 `protobuf:"bytes,1,opt,name=network_id,json=networkId,proto3" json:"network_id,omitempty"`
+	Partitions uint32                 `protobuf:"varint,2,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	// How long finished and cancelled calls are retained, in milliseconds. If 0, the default applies.
+	KeepAge int64 `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`
+	// The number of finished calls that each socket retains. The same limit applies separately to
+	// cancelled calls. If 0, the default applies.
+	KeepCalls int64 `protobuf:"varint,52,opt,name=keep_calls,json=keepCalls,proto3" json:"keep_calls,omitempty"`
+	// How long failed and expired calls are retained, in milliseconds. If 0, the default applies.
+	DeadAge int64 `protobuf:"varint,53,opt,name=dead_age,json=deadAge,proto3" json:"dead_age,omitempty"`
+	// The number of failed calls that each socket retains. The same limit applies separately to
+	// expired calls. If 0, the default applies.
+	DeadCalls int64 `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`
+	// The feature level that nodes can use. It never decreases.
+	FeatureLevel uint32 `protobuf:"varint,55,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// Whether the network is paused. Slots and schedule ticks are suspended until it is resumed.
+	Paused bool `protobuf:"varint,56,opt,name=paused,proto3" json:"paused,omitempty"`
+	// When the latest recorded backup started, in Unix microseconds, or 0 if there is none.
+	BackupAt int64 `protobuf:"varint,57,opt,name=backup_at,json=backupAt,proto3" json:"backup_at,omitempty"`
+	// The IDs of the networks from whose backups this network was restored, oldest first.
+	FormerIds []string `protobuf:"bytes,58,rep,name=former_ids,json=formerIds,proto3" json:"former_ids,omitempty"`
+	// `closed` requires authentication and enforces permissions. `open` allows every client to do
+	// everything. An empty value means `open`.
+	Access string `protobuf:"bytes,60,opt,name=access,proto3" json:"access,omitempty"`
+	// If true, a processor is marked as isolated (`apart`) when a user who is not an admin changes
+	// its code.
+	Apart bool `protobuf:"varint,61,opt,name=apart,proto3" json:"apart,omitempty"`
+	// Rules that allow or deny source repositories. If empty, all repositories are allowed.
+	Repositories  []*Repository `protobuf:"bytes,100,rep,name=repositories,proto3" json:"repositories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3464,14 +3707,17 @@ func (x *Network) GetRepositories() []*Repository {
 	return nil
 }
 
-// Scheduler is a named part of the network: its processors run on its nodes, and on no others.
-// Repository allows or denies the git repositories whose address fits a pattern.
+// A rule that allows or denies the git repositories whose address matches a pattern.
 type Repository struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pattern       string                 `protobuf:"bytes,1,opt,name=pattern,proto3" json:"pattern,omitempty"` // an address or a path, in which * stands for any text
-	Deny          bool                   `protobuf:"varint,2,opt,name=deny,proto3" json:"deny,omitempty"`
-	Secret        string                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`                  // name of the credentials: NAME:TOKEN or a token for https, a private key for ssh; empty: none
-	HostKey       string                 `protobuf:"bytes,4,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"` // the ssh server's public keys, as ssh-keyscan prints them
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// An address or path, with `*` as a wildcard.
+	Pattern string `protobuf:"bytes,1,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	Deny    bool   `protobuf:"varint,2,opt,name=deny,proto3" json:"deny,omitempty"`
+	// The name of the secret that contains the credentials, if any. For HTTPS, the secret is a token
+	// or `NAME:TOKEN`. For SSH, it is a private key.
+	Secret string `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
+	// The SSH server's public keys, as printed by `ssh-keyscan`.
+	HostKey       string `protobuf:"bytes,4,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3534,9 +3780,11 @@ func (x *Repository) GetHostKey() string {
 	return ""
 }
 
+// A named group of nodes. A scheduler's processors run only on its nodes.
 type Scheduler struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Strategy      string                 `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"` // BALANCED or EFFICIENT
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The placement strategy, `BALANCED` or `EFFICIENT`.
+	Strategy      string `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -196,63 +196,63 @@ const (
 
 // TasksClient is a client for the flow.v1.Tasks service.
 type TasksClient interface {
-	// Run sends a call and waits for its end. A call that fails gives a
-	// response with state FAILED and its error, not an RPC error. When the
-	// deadline passes first, the response has the state that was reached.
+	// Submits a call and waits for it to complete. If the call fails, the response has the state
+	// FAILED and the call's error, and the RPC itself succeeds. If the deadline passes first, the
+	// response has the call's current state.
 	Run(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
-	// Submit sends a call and returns once it is durable.
+	// Submits a call and returns when it is stored durably.
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// SubmitBatch sends up to 4,096 calls of one socket as one durable unit.
+	// Submits up to 4,096 calls to one socket as one durable unit.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
-	// Send makes up to 4,096 calls, batches and workflows durable, and returns an id or an error for
-	// each. The items of one socket are applied in order, and so are all workflows.
+	// Durably submits up to 4,096 calls, batches and workflows, and returns an ID or an error for
+	// each. Items for the same socket are applied in order, as are all workflows.
 	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
-	// Wait waits for up to 4,096 calls or batches. It returns those that have ended as soon as one
-	// has, or nothing after the timeout.
+	// Waits for up to 4,096 calls or batches. Returns the completed calls as soon as there is one, or
+	// an empty response after the timeout.
 	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
-	// Publish sends data to the sockets of a queue that take its routing key, to
-	// all of them or to none, and returns once it is durable. Each socket gets a
-	// call of its own; the publish's id is their tracking.
+	// Publishes data to the sockets of a queue that match the routing key, and returns when it is
+	// stored durably. Either all matching sockets receive the data or none do. Each socket gets its
+	// own call, whose tracking ID is the ID of the publish.
 	Publish(context.Context, *connect.Request[messages.PublishRequest]) (*connect.Response[messages.PublishResponse], error)
-	// Stream sends requests and gives results as they come, matched by tag.
+	// Submits calls over a stream and returns results as they become available. Use tags to match
+	// responses to requests.
 	Stream(context.Context) *connect.BidiStreamForClient[messages.StreamRequest, messages.StreamResponse]
-	// Result waits for a call's end and gives it.
+	// Waits for a call to complete and returns it.
 	Result(context.Context, *connect.Request[messages.ResultRequest]) (*connect.Response[messages.CallInfo], error)
-	// Results waits until some of a batch's calls have ended, and gives those.
+	// Waits until some calls of a batch have completed, and returns those calls.
 	Results(context.Context, *connect.Request[messages.ResultsRequest]) (*connect.Response[messages.ResultsResponse], error)
-	// GetCall gives a call as it is now.
+	// Returns the current state of a call.
 	GetCall(context.Context, *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error)
-	// ListCalls gives calls, newest first unless asked otherwise.
+	// Lists calls, newest first by default.
 	ListCalls(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
-	// FindCalls looks through the calls that are kept for a text, an error or a time, the
-	// newest first. It stops after a second, or when it has found enough, with a place to go on from.
+	// Searches retained calls by text, error or time, newest first. The search stops after one second
+	// or when the page is full, and returns a token for continuing.
 	FindCalls(context.Context, *connect.Request[messages.FindCallsRequest]) (*connect.Response[messages.FindCallsResponse], error)
-	// CancelCall cancels a call; the answer names the state that was reached.
+	// Cancels a call and returns its resulting state.
 	CancelCall(context.Context, *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error)
-	// CancelCalls cancels many, each by itself.
+	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
-	// ListDead gives dead letters, newest first.
+	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
-	// SummarizeDead counts dead letters by socket and reason.
+	// Counts dead letters by socket and reason.
 	SummarizeDead(context.Context, *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error)
-	// GetDead gives a dead letter with the arguments that it is sent again with.
+	// Returns a dead letter, including the arguments that a redrive would use.
 	GetDead(context.Context, *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error)
-	// EditDead changes the arguments that a dead letter is sent again with.
+	// Replaces the arguments that a redrive of a dead letter will use.
 	EditDead(context.Context, *connect.Request[messages.EditDeadRequest]) (*connect.Response[messages.DeadInfo], error)
-	// PatchDead changes some of the arguments that dead letters are sent again with.
+	// Sets or removes individual arguments of dead letters before a redrive.
 	PatchDead(context.Context, *connect.Request[messages.PatchDeadRequest]) (*connect.Response[messages.PatchDeadResponse], error)
-	// RedriveDead sends dead letters again, each once.
+	// Resubmits dead letters. Each dead letter can be redriven once.
 	RedriveDead(context.Context, *connect.Request[messages.RedriveDeadRequest]) (*connect.Response[messages.RedriveDeadResponse], error)
-	// DropDead forgets dead letters.
+	// Deletes dead letters.
 	DropDead(context.Context, *connect.Request[messages.DropDeadRequest]) (*connect.Response[messages.DropDeadResponse], error)
-	// Explain says what a call waits for and since when, or how it ended.
+	// Explains what a call is waiting for and since when, or how it completed.
 	Explain(context.Context, *connect.Request[messages.ExplainRequest]) (*connect.Response[messages.Explanation], error)
-	// Listen gives what happens to calls as it happens.
+	// Streams call events in real time.
 	Listen(context.Context, *connect.Request[messages.ListenRequest]) (*connect.ServerStreamForClient[messages.Notice], error)
-	// Logs gives what a call's attempts have printed.
+	// Returns the output that a call's attempts have printed.
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
-	// Follow gives what a call's attempts have printed and then, as it comes,
-	// what the running one prints, until the call has ended.
+	// Streams the existing output of a call's attempts, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest]) (*connect.ServerStreamForClient[messages.LogPiece], error)
 }
 
@@ -576,63 +576,63 @@ func (c *tasksClient) Follow(ctx context.Context, req *connect.Request[messages.
 
 // TasksHandler is an implementation of the flow.v1.Tasks service.
 type TasksHandler interface {
-	// Run sends a call and waits for its end. A call that fails gives a
-	// response with state FAILED and its error, not an RPC error. When the
-	// deadline passes first, the response has the state that was reached.
+	// Submits a call and waits for it to complete. If the call fails, the response has the state
+	// FAILED and the call's error, and the RPC itself succeeds. If the deadline passes first, the
+	// response has the call's current state.
 	Run(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
-	// Submit sends a call and returns once it is durable.
+	// Submits a call and returns when it is stored durably.
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// SubmitBatch sends up to 4,096 calls of one socket as one durable unit.
+	// Submits up to 4,096 calls to one socket as one durable unit.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
-	// Send makes up to 4,096 calls, batches and workflows durable, and returns an id or an error for
-	// each. The items of one socket are applied in order, and so are all workflows.
+	// Durably submits up to 4,096 calls, batches and workflows, and returns an ID or an error for
+	// each. Items for the same socket are applied in order, as are all workflows.
 	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
-	// Wait waits for up to 4,096 calls or batches. It returns those that have ended as soon as one
-	// has, or nothing after the timeout.
+	// Waits for up to 4,096 calls or batches. Returns the completed calls as soon as there is one, or
+	// an empty response after the timeout.
 	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
-	// Publish sends data to the sockets of a queue that take its routing key, to
-	// all of them or to none, and returns once it is durable. Each socket gets a
-	// call of its own; the publish's id is their tracking.
+	// Publishes data to the sockets of a queue that match the routing key, and returns when it is
+	// stored durably. Either all matching sockets receive the data or none do. Each socket gets its
+	// own call, whose tracking ID is the ID of the publish.
 	Publish(context.Context, *connect.Request[messages.PublishRequest]) (*connect.Response[messages.PublishResponse], error)
-	// Stream sends requests and gives results as they come, matched by tag.
+	// Submits calls over a stream and returns results as they become available. Use tags to match
+	// responses to requests.
 	Stream(context.Context, *connect.BidiStream[messages.StreamRequest, messages.StreamResponse]) error
-	// Result waits for a call's end and gives it.
+	// Waits for a call to complete and returns it.
 	Result(context.Context, *connect.Request[messages.ResultRequest]) (*connect.Response[messages.CallInfo], error)
-	// Results waits until some of a batch's calls have ended, and gives those.
+	// Waits until some calls of a batch have completed, and returns those calls.
 	Results(context.Context, *connect.Request[messages.ResultsRequest]) (*connect.Response[messages.ResultsResponse], error)
-	// GetCall gives a call as it is now.
+	// Returns the current state of a call.
 	GetCall(context.Context, *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error)
-	// ListCalls gives calls, newest first unless asked otherwise.
+	// Lists calls, newest first by default.
 	ListCalls(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
-	// FindCalls looks through the calls that are kept for a text, an error or a time, the
-	// newest first. It stops after a second, or when it has found enough, with a place to go on from.
+	// Searches retained calls by text, error or time, newest first. The search stops after one second
+	// or when the page is full, and returns a token for continuing.
 	FindCalls(context.Context, *connect.Request[messages.FindCallsRequest]) (*connect.Response[messages.FindCallsResponse], error)
-	// CancelCall cancels a call; the answer names the state that was reached.
+	// Cancels a call and returns its resulting state.
 	CancelCall(context.Context, *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error)
-	// CancelCalls cancels many, each by itself.
+	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
-	// ListDead gives dead letters, newest first.
+	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
-	// SummarizeDead counts dead letters by socket and reason.
+	// Counts dead letters by socket and reason.
 	SummarizeDead(context.Context, *connect.Request[messages.SummarizeDeadRequest]) (*connect.Response[messages.DeadSummary], error)
-	// GetDead gives a dead letter with the arguments that it is sent again with.
+	// Returns a dead letter, including the arguments that a redrive would use.
 	GetDead(context.Context, *connect.Request[messages.GetDeadRequest]) (*connect.Response[messages.DeadInfo], error)
-	// EditDead changes the arguments that a dead letter is sent again with.
+	// Replaces the arguments that a redrive of a dead letter will use.
 	EditDead(context.Context, *connect.Request[messages.EditDeadRequest]) (*connect.Response[messages.DeadInfo], error)
-	// PatchDead changes some of the arguments that dead letters are sent again with.
+	// Sets or removes individual arguments of dead letters before a redrive.
 	PatchDead(context.Context, *connect.Request[messages.PatchDeadRequest]) (*connect.Response[messages.PatchDeadResponse], error)
-	// RedriveDead sends dead letters again, each once.
+	// Resubmits dead letters. Each dead letter can be redriven once.
 	RedriveDead(context.Context, *connect.Request[messages.RedriveDeadRequest]) (*connect.Response[messages.RedriveDeadResponse], error)
-	// DropDead forgets dead letters.
+	// Deletes dead letters.
 	DropDead(context.Context, *connect.Request[messages.DropDeadRequest]) (*connect.Response[messages.DropDeadResponse], error)
-	// Explain says what a call waits for and since when, or how it ended.
+	// Explains what a call is waiting for and since when, or how it completed.
 	Explain(context.Context, *connect.Request[messages.ExplainRequest]) (*connect.Response[messages.Explanation], error)
-	// Listen gives what happens to calls as it happens.
+	// Streams call events in real time.
 	Listen(context.Context, *connect.Request[messages.ListenRequest], *connect.ServerStream[messages.Notice]) error
-	// Logs gives what a call's attempts have printed.
+	// Returns the output that a call's attempts have printed.
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
-	// Follow gives what a call's attempts have printed and then, as it comes,
-	// what the running one prints, until the call has ended.
+	// Streams the existing output of a call's attempts, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest], *connect.ServerStream[messages.LogPiece]) error
 }
 
@@ -956,44 +956,46 @@ func (UnimplementedTasksHandler) Follow(context.Context, *connect.Request[messag
 
 // ObjectsClient is a client for the flow.v1.Objects service.
 type ObjectsClient interface {
-	// Create adds an object: a processor, a socket, a plug and so on.
+	// Creates an object, such as a processor, socket or plug.
 	Create(context.Context, *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Update changes the named fields of an object, and nothing else.
+	// Updates the specified fields of an object. Other fields are unchanged.
 	Update(context.Context, *connect.Request[messages.UpdateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Delete removes an object. What still uses it is named in the refusal.
+	// Deletes an object. If the object is still in use, the error names what uses it.
 	Delete(context.Context, *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Get gives an object by its name or id.
+	// Returns an object by name or ID.
 	Get(context.Context, *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// List gives the objects of a kind.
+	// Lists the objects of one kind.
 	List(context.Context, *connect.Request[messages.ListRequest]) (*connect.Response[messages.ListResponse], error)
-	// Watch gives an object now and each time it changes.
+	// Streams an object's current state and each later change.
 	Watch(context.Context, *connect.Request[messages.GetRequest]) (*connect.ServerStreamForClient[messages.ObjectResponse], error)
-	// Control starts, stops, pauses, resumes or restarts a processor.
+	// Starts, stops, pauses, resumes or restarts a processor.
 	Control(context.Context, *connect.Request[messages.ControlRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Inspect reads a module at a reference and gives its functions.
+	// Reads a module at a git reference and returns its functions.
 	Inspect(context.Context, *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error)
-	// ListSchedules gives the schedules of sockets, with their next ticks.
+	// Lists the schedules of sockets and their next ticks (scheduled times).
 	ListSchedules(context.Context, *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error)
-	// Topology gives a part of the flow: sockets, the plugs between them, and what
-	// waits there and why.
+	// Returns part of the data-flow graph: sockets, the plugs between them, and the reasons why calls
+	// are waiting.
 	Topology(context.Context, *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error)
-	// GetNetwork gives nodes, groups and how many losses are tolerated now.
+	// Returns the nodes, the Raft groups and the number of node failures that the network can
+	// currently tolerate.
 	GetNetwork(context.Context, *connect.Request[messages.GetNetworkRequest]) (*connect.Response[messages.NetworkInfo], error)
-	// ListSlots gives what the slots of the nodes do now: who has the CPUs, and who waits for one.
+	// Lists the slots on each node, including which are using a CPU and which are waiting for one.
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
-	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
+	// Returns the number and duration of completed calls for each recent minute.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
-	// GetRates gives how fast calls are accepted and end, and how many wait and run.
+	// Returns the rates at which calls are accepted and completed, and the numbers of queued and
+	// running calls.
 	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
-	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
+	// Lists flows, least healthy first. A flow is a group of sockets connected by plugs.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
-	// Place stores where sockets are drawn in a view. It changes no object and no version.
+	// Saves the positions of sockets in a graph view. This does not change any object or its version.
 	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// ListCommits gives the latest commits of a processor's branch.
+	// Lists the latest commits on a processor's branch.
 	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
-	// ListVersions gives the last 16 texts that were put in the place of a function.
+	// Lists the last 16 code overrides of a function.
 	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
-	// PreviewSchedule gives the next five ticks of a cron line, without scheduling anything.
+	// Returns the next five ticks of a cron expression without creating a schedule.
 	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
 
@@ -1245,44 +1247,46 @@ func (c *objectsClient) PreviewSchedule(ctx context.Context, req *connect.Reques
 
 // ObjectsHandler is an implementation of the flow.v1.Objects service.
 type ObjectsHandler interface {
-	// Create adds an object: a processor, a socket, a plug and so on.
+	// Creates an object, such as a processor, socket or plug.
 	Create(context.Context, *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Update changes the named fields of an object, and nothing else.
+	// Updates the specified fields of an object. Other fields are unchanged.
 	Update(context.Context, *connect.Request[messages.UpdateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Delete removes an object. What still uses it is named in the refusal.
+	// Deletes an object. If the object is still in use, the error names what uses it.
 	Delete(context.Context, *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Get gives an object by its name or id.
+	// Returns an object by name or ID.
 	Get(context.Context, *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// List gives the objects of a kind.
+	// Lists the objects of one kind.
 	List(context.Context, *connect.Request[messages.ListRequest]) (*connect.Response[messages.ListResponse], error)
-	// Watch gives an object now and each time it changes.
+	// Streams an object's current state and each later change.
 	Watch(context.Context, *connect.Request[messages.GetRequest], *connect.ServerStream[messages.ObjectResponse]) error
-	// Control starts, stops, pauses, resumes or restarts a processor.
+	// Starts, stops, pauses, resumes or restarts a processor.
 	Control(context.Context, *connect.Request[messages.ControlRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Inspect reads a module at a reference and gives its functions.
+	// Reads a module at a git reference and returns its functions.
 	Inspect(context.Context, *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error)
-	// ListSchedules gives the schedules of sockets, with their next ticks.
+	// Lists the schedules of sockets and their next ticks (scheduled times).
 	ListSchedules(context.Context, *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error)
-	// Topology gives a part of the flow: sockets, the plugs between them, and what
-	// waits there and why.
+	// Returns part of the data-flow graph: sockets, the plugs between them, and the reasons why calls
+	// are waiting.
 	Topology(context.Context, *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error)
-	// GetNetwork gives nodes, groups and how many losses are tolerated now.
+	// Returns the nodes, the Raft groups and the number of node failures that the network can
+	// currently tolerate.
 	GetNetwork(context.Context, *connect.Request[messages.GetNetworkRequest]) (*connect.Response[messages.NetworkInfo], error)
-	// ListSlots gives what the slots of the nodes do now: who has the CPUs, and who waits for one.
+	// Lists the slots on each node, including which are using a CPU and which are waiting for one.
 	ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error)
-	// GetHistory gives how many calls ended in each of the last minutes, and how long they took.
+	// Returns the number and duration of completed calls for each recent minute.
 	GetHistory(context.Context, *connect.Request[messages.GetHistoryRequest]) (*connect.Response[messages.History], error)
-	// GetRates gives how fast calls are accepted and end, and how many wait and run.
+	// Returns the rates at which calls are accepted and completed, and the numbers of queued and
+	// running calls.
 	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
-	// ListFlows gives the groups of sockets that plugs connect, the one in the worst state first.
+	// Lists flows, least healthy first. A flow is a group of sockets connected by plugs.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
-	// Place stores where sockets are drawn in a view. It changes no object and no version.
+	// Saves the positions of sockets in a graph view. This does not change any object or its version.
 	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// ListCommits gives the latest commits of a processor's branch.
+	// Lists the latest commits on a processor's branch.
 	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
-	// ListVersions gives the last 16 texts that were put in the place of a function.
+	// Lists the last 16 code overrides of a function.
 	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
-	// PreviewSchedule gives the next five ticks of a cron line, without scheduling anything.
+	// Returns the next five ticks of a cron expression without creating a schedule.
 	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
 
@@ -1534,16 +1538,18 @@ func (UnimplementedObjectsHandler) PreviewSchedule(context.Context, *connect.Req
 
 // OperationsClient is a client for the flow.v1.Operations service.
 type OperationsClient interface {
-	// Backup gives a backup of the whole network, which goes on meanwhile: the bytes of a
-	// file, in pieces. The last piece says so; without it the file is not whole.
+	// Streams a backup file of the whole network in chunks, while the network continues to run. The
+	// file is complete only after the chunk with `last` set.
 	Backup(context.Context, *connect.Request[messages.BackupRequest]) (*connect.ServerStreamForClient[messages.BackupPiece], error)
-	// BackupKept notes that a backup is where it is to be kept. GetNetwork tells of the last.
+	// Records that a backup has been stored at its destination. GetNetwork reports the latest
+	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Pause takes all slots and ticks of schedules away, until Resume. What comes meanwhile waits.
+	// Suspends all slots and schedule ticks until Resume is called. Calls submitted during the pause
+	// wait.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Resume gives them back.
+	// Restores slots and schedule ticks after Pause.
 	Resume(context.Context, *connect.Request[messages.ResumeRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// FinishUpgrade raises the network's feature level at once, to what all its nodes support.
+	// Immediately raises the network's feature level to the highest level that all nodes support.
 	FinishUpgrade(context.Context, *connect.Request[messages.FinishUpgradeRequest]) (*connect.Response[messages.ObjectResponse], error)
 }
 
@@ -1627,16 +1633,18 @@ func (c *operationsClient) FinishUpgrade(ctx context.Context, req *connect.Reque
 
 // OperationsHandler is an implementation of the flow.v1.Operations service.
 type OperationsHandler interface {
-	// Backup gives a backup of the whole network, which goes on meanwhile: the bytes of a
-	// file, in pieces. The last piece says so; without it the file is not whole.
+	// Streams a backup file of the whole network in chunks, while the network continues to run. The
+	// file is complete only after the chunk with `last` set.
 	Backup(context.Context, *connect.Request[messages.BackupRequest], *connect.ServerStream[messages.BackupPiece]) error
-	// BackupKept notes that a backup is where it is to be kept. GetNetwork tells of the last.
+	// Records that a backup has been stored at its destination. GetNetwork reports the latest
+	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Pause takes all slots and ticks of schedules away, until Resume. What comes meanwhile waits.
+	// Suspends all slots and schedule ticks until Resume is called. Calls submitted during the pause
+	// wait.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Resume gives them back.
+	// Restores slots and schedule ticks after Pause.
 	Resume(context.Context, *connect.Request[messages.ResumeRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// FinishUpgrade raises the network's feature level at once, to what all its nodes support.
+	// Immediately raises the network's feature level to the highest level that all nodes support.
 	FinishUpgrade(context.Context, *connect.Request[messages.FinishUpgradeRequest]) (*connect.Response[messages.ObjectResponse], error)
 }
 
@@ -1720,25 +1728,26 @@ func (UnimplementedOperationsHandler) FinishUpgrade(context.Context, *connect.Re
 
 // AccessClient is a client for the flow.v1.Access service.
 type AccessClient interface {
-	// Login gives a token for a user's name and password.
+	// Exchanges a username and password for a token.
 	Login(context.Context, *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error)
-	// WhoAmI says for whom the request was taken.
+	// Returns the identity of the caller.
 	WhoAmI(context.Context, *connect.Request[messages.WhoAmIRequest]) (*connect.Response[messages.Identity], error)
-	// Can says whether somebody has a right, and why.
+	// Reports whether a user has a permission, and why.
 	Can(context.Context, *connect.Request[messages.CanRequest]) (*connect.Response[messages.CanResponse], error)
-	// AddToken makes a token. Its secret is in the answer and nowhere else.
+	// Creates a token. The token's secret is returned only in this response.
 	AddToken(context.Context, *connect.Request[messages.AddTokenRequest]) (*connect.Response[messages.Credential], error)
-	// RevokeTokens ends tokens: some, or all of a user.
+	// Revokes the specified tokens, or all tokens of a user.
 	RevokeTokens(context.Context, *connect.Request[messages.RevokeTokensRequest]) (*connect.Response[messages.RevokeTokensResponse], error)
-	// Invite gives what a node of another machine joins with.
+	// Creates an invite that a node on another machine can use to join the network.
 	Invite(context.Context, *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error)
-	// Join gives the network's secret to a node that was invited.
+	// Returns the network's secret to an invited node.
 	Join(context.Context, *connect.Request[messages.JoinRequest]) (*connect.Response[messages.JoinResponse], error)
-	// ListAudit says who changed what of the model, the latest first.
+	// Lists the audit log of changes to the model, newest first.
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
-	// Rotate gives the network another secret. Nodes that are away are told of one by one.
+	// Replaces the network's secret. The response lists each node that did not receive the new
+	// secret.
 	Rotate(context.Context, *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error)
-	// CheckClosing says what would stop working if the network were closed. It changes nothing.
+	// Reports what would stop working if authentication were enabled. It changes nothing.
 	CheckClosing(context.Context, *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error)
 }
 
@@ -1882,25 +1891,26 @@ func (c *accessClient) CheckClosing(ctx context.Context, req *connect.Request[me
 
 // AccessHandler is an implementation of the flow.v1.Access service.
 type AccessHandler interface {
-	// Login gives a token for a user's name and password.
+	// Exchanges a username and password for a token.
 	Login(context.Context, *connect.Request[messages.LoginRequest]) (*connect.Response[messages.Credential], error)
-	// WhoAmI says for whom the request was taken.
+	// Returns the identity of the caller.
 	WhoAmI(context.Context, *connect.Request[messages.WhoAmIRequest]) (*connect.Response[messages.Identity], error)
-	// Can says whether somebody has a right, and why.
+	// Reports whether a user has a permission, and why.
 	Can(context.Context, *connect.Request[messages.CanRequest]) (*connect.Response[messages.CanResponse], error)
-	// AddToken makes a token. Its secret is in the answer and nowhere else.
+	// Creates a token. The token's secret is returned only in this response.
 	AddToken(context.Context, *connect.Request[messages.AddTokenRequest]) (*connect.Response[messages.Credential], error)
-	// RevokeTokens ends tokens: some, or all of a user.
+	// Revokes the specified tokens, or all tokens of a user.
 	RevokeTokens(context.Context, *connect.Request[messages.RevokeTokensRequest]) (*connect.Response[messages.RevokeTokensResponse], error)
-	// Invite gives what a node of another machine joins with.
+	// Creates an invite that a node on another machine can use to join the network.
 	Invite(context.Context, *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error)
-	// Join gives the network's secret to a node that was invited.
+	// Returns the network's secret to an invited node.
 	Join(context.Context, *connect.Request[messages.JoinRequest]) (*connect.Response[messages.JoinResponse], error)
-	// ListAudit says who changed what of the model, the latest first.
+	// Lists the audit log of changes to the model, newest first.
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
-	// Rotate gives the network another secret. Nodes that are away are told of one by one.
+	// Replaces the network's secret. The response lists each node that did not receive the new
+	// secret.
 	Rotate(context.Context, *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error)
-	// CheckClosing says what would stop working if the network were closed. It changes nothing.
+	// Reports what would stop working if authentication were enabled. It changes nothing.
 	CheckClosing(context.Context, *connect.Request[messages.CheckClosingRequest]) (*connect.Response[messages.CheckClosingResponse], error)
 }
 
@@ -2044,26 +2054,26 @@ func (UnimplementedAccessHandler) CheckClosing(context.Context, *connect.Request
 
 // WorkflowsClient is a client for the flow.v1.Workflows service.
 type WorkflowsClient interface {
-	// Rerun runs a workflow that has ended again, as a new one: from where it
-	// failed, which it does once, or from a part on. What had finished before that is taken over.
+	// Reruns a completed workflow as a new workflow, either from the point of failure or from a
+	// specified part. Earlier results are reused. A workflow can be rerun from the point of failure
+	// only once.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// Pause holds a workflow back: no step begins any more, and what is under way
-	// runs on. Its time-outs stand still.
+	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
+	// suspended.
 	Pause(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
-	// Resume lets it go on.
+	// Resumes a paused workflow.
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
-	// Answer answers an event that a workflow waits for, or refuses it.
+	// Answers or refuses an event that a workflow is waiting for.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
-	// GetQuestion gives what came into an event that a workflow waits for: that which is
-	// to be answered. The event is named as for Answer.
+	// Returns the input of an event that a workflow is waiting for. Identify the event as you would
+	// for Answer.
 	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
-	// Get gives a workflow's tree with what has become of each part.
+	// Returns a workflow's tree and the state of each part.
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
-	// stored, and nothing runs.
+	// Validates a workflow as Tasks/Submit would, and returns its tree. Nothing is stored or run.
 	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Members waits until the list that a workflow ends with has members that the
-	// client does not know, and gives those.
+	// Waits until a workflow's result list has elements that the client has not received, and returns
+	// those elements.
 	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 }
 
@@ -2183,26 +2193,26 @@ func (c *workflowsClient) Members(ctx context.Context, req *connect.Request[mess
 
 // WorkflowsHandler is an implementation of the flow.v1.Workflows service.
 type WorkflowsHandler interface {
-	// Rerun runs a workflow that has ended again, as a new one: from where it
-	// failed, which it does once, or from a part on. What had finished before that is taken over.
+	// Reruns a completed workflow as a new workflow, either from the point of failure or from a
+	// specified part. Earlier results are reused. A workflow can be rerun from the point of failure
+	// only once.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// Pause holds a workflow back: no step begins any more, and what is under way
-	// runs on. Its time-outs stand still.
+	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
+	// suspended.
 	Pause(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
-	// Resume lets it go on.
+	// Resumes a paused workflow.
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
-	// Answer answers an event that a workflow waits for, or refuses it.
+	// Answers or refuses an event that a workflow is waiting for.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
-	// GetQuestion gives what came into an event that a workflow waits for: that which is
-	// to be answered. The event is named as for Answer.
+	// Returns the input of an event that a workflow is waiting for. Identify the event as you would
+	// for Answer.
 	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
-	// Get gives a workflow's tree with what has become of each part.
+	// Returns a workflow's tree and the state of each part.
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Check refuses a workflow as Tasks/Submit would, or gives its tree. Nothing is
-	// stored, and nothing runs.
+	// Validates a workflow as Tasks/Submit would, and returns its tree. Nothing is stored or run.
 	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Members waits until the list that a workflow ends with has members that the
-	// client does not know, and gives those.
+	// Waits until a workflow's result list has elements that the client has not received, and returns
+	// those elements.
 	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 }
 
@@ -2322,9 +2332,9 @@ func (UnimplementedWorkflowsHandler) Members(context.Context, *connect.Request[m
 
 // TablesClient is a client for the flow.v1.Tables service.
 type TablesClient interface {
-	// Select runs a statement that reads, and gives its rows.
+	// Runs a read-only SQL statement and returns its rows.
 	Select(context.Context, *connect.Request[messages.SelectRequest]) (*connect.Response[messages.SelectResponse], error)
-	// Describe gives the tables, with their columns and what these mean.
+	// Lists the tables and describes their columns.
 	Describe(context.Context, *connect.Request[messages.DescribeRequest]) (*connect.Response[messages.DescribeResponse], error)
 }
 
@@ -2372,9 +2382,9 @@ func (c *tablesClient) Describe(ctx context.Context, req *connect.Request[messag
 
 // TablesHandler is an implementation of the flow.v1.Tables service.
 type TablesHandler interface {
-	// Select runs a statement that reads, and gives its rows.
+	// Runs a read-only SQL statement and returns its rows.
 	Select(context.Context, *connect.Request[messages.SelectRequest]) (*connect.Response[messages.SelectResponse], error)
-	// Describe gives the tables, with their columns and what these mean.
+	// Lists the tables and describes their columns.
 	Describe(context.Context, *connect.Request[messages.DescribeRequest]) (*connect.Response[messages.DescribeResponse], error)
 }
 
@@ -2422,11 +2432,11 @@ func (UnimplementedTablesHandler) Describe(context.Context, *connect.Request[mes
 
 // ComposeClient is a client for the flow.v1.Compose service.
 type ComposeClient interface {
-	// Export gives what people have made as a document.
+	// Exports user-created objects as a document.
 	Export(context.Context, *connect.Request[messages.ExportRequest]) (*connect.Response[messages.ExportResponse], error)
-	// Plan says what Apply would do, and changes nothing.
+	// Returns the changes that Apply would make, without making them.
 	Plan(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
-	// Apply makes the model what a document says, in one step: all of it or nothing.
+	// Atomically updates the model to match a document.
 	Apply(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
 }
 
@@ -2486,11 +2496,11 @@ func (c *composeClient) Apply(ctx context.Context, req *connect.Request[messages
 
 // ComposeHandler is an implementation of the flow.v1.Compose service.
 type ComposeHandler interface {
-	// Export gives what people have made as a document.
+	// Exports user-created objects as a document.
 	Export(context.Context, *connect.Request[messages.ExportRequest]) (*connect.Response[messages.ExportResponse], error)
-	// Plan says what Apply would do, and changes nothing.
+	// Returns the changes that Apply would make, without making them.
 	Plan(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
-	// Apply makes the model what a document says, in one step: all of it or nothing.
+	// Atomically updates the model to match a document.
 	Apply(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
 }
 

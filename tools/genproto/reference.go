@@ -13,15 +13,21 @@ const (
 	referenceFile = "docs/reference/methods.md"
 )
 
-const referenceTop = `# Methods of the API
+const referenceTop = `# API methods
 
-Each is ` + "`POST /flow.v1.SERVICE/METHOD`" + ` with a JSON object, and the same over gRPC; [API](api.md) has the rules and examples. Fields are
-written as here; whole numbers of 64 bits are texts in answers; what is empty is left out. This page is made from
-` + "`" + apiFile + "`" + `.
+This page lists every method and type of the API. To call a method, use gRPC or send a JSON object
+to ` + "`POST /flow.v1.SERVICE/METHOD`" + `. See [the API](api.md) for conventions and examples.
+
+- Fields are listed by their JSON names.
+- Responses encode 64-bit integers as strings, and omit fields that are empty, 0 or false.
+- Unix microseconds are microseconds since 1970-01-01 UTC. A timestamp marked "log time" comes from
+  the replicated log.
+
+This page is generated from ` + "`" + apiFile + "`" + ` and the files that it imports.
 `
 
-// reference writes the page that lists the methods of the API with what they take and
-// give, in the words of the proto files.
+// reference returns the page that lists the API's methods and types, with their comments
+// from the proto files.
 func reference(files []protoreflect.FileDescriptor) []byte {
 	r := pages{seen: map[protoreflect.FullName]bool{}}
 	r.text.WriteString(referenceTop)
@@ -33,7 +39,7 @@ func reference(files []protoreflect.FileDescriptor) []byte {
 			r.service(file.Services().Get(i))
 		}
 	}
-	r.text.WriteString("\n## What they take and give\n")
+	r.text.WriteString("\n## Types\n")
 	for len(r.due) > 0 {
 		m := r.due[0]
 		r.due = r.due[1:]
@@ -49,7 +55,7 @@ type pages struct {
 }
 
 func (r *pages) service(s protoreflect.ServiceDescriptor) {
-	fmt.Fprintf(&r.text, "\n## %s\n\n%s\n\n| method | takes | gives | what it does |\n|---|---|---|---|\n", s.Name(), comment(s))
+	fmt.Fprintf(&r.text, "\n## %s\n\n%s\n\n| Method | Request | Response | Description |\n|---|---|---|---|\n", s.Name(), comment(s))
 	for i := range s.Methods().Len() {
 		m := s.Methods().Get(i)
 		fmt.Fprintf(&r.text, "| `%s` | %s | %s | %s |\n", m.Name(), many(m.IsStreamingClient())+r.link(m.Input()), many(m.IsStreamingServer())+r.link(m.Output()), comment(m))
@@ -58,7 +64,7 @@ func (r *pages) service(s protoreflect.ServiceDescriptor) {
 
 func many(streams bool) string {
 	if streams {
-		return "a stream of "
+		return "stream of "
 	}
 	return ""
 }
@@ -87,10 +93,10 @@ func (r *pages) message(d protoreflect.Descriptor) {
 	}
 	fields := d.(protoreflect.MessageDescriptor).Fields()
 	if fields.Len() == 0 {
-		r.text.WriteString("\nIt has no fields.\n")
+		r.text.WriteString("\nThis type has no fields.\n")
 		return
 	}
-	r.text.WriteString("\n| field | type | meaning |\n|---|---|---|\n")
+	r.text.WriteString("\n| Field | Type | Description |\n|---|---|---|\n")
 	for i := range fields.Len() {
 		f := fields.Get(i)
 		fmt.Fprintf(&r.text, "| `%s` | %s | %s |\n", f.JSONName(), r.typeOf(f), comment(f))
@@ -100,9 +106,9 @@ func (r *pages) message(d protoreflect.Descriptor) {
 func (r *pages) typeOf(f protoreflect.FieldDescriptor) string {
 	switch {
 	case f.IsMap():
-		return "object of " + r.single(f.MapValue())
+		return "map of string to " + r.single(f.MapValue())
 	case f.IsList():
-		return "list of " + r.single(f)
+		return "array of " + r.single(f)
 	}
 	return r.single(f)
 }
@@ -114,9 +120,9 @@ func (r *pages) single(f protoreflect.FieldDescriptor) string {
 	case protoreflect.EnumKind:
 		return r.link(f.Enum())
 	case protoreflect.StringKind:
-		return "text"
+		return "string"
 	case protoreflect.BytesKind:
-		return "base64"
+		return "bytes (base64)"
 	case protoreflect.BoolKind:
 		return "boolean"
 	}
