@@ -13,10 +13,10 @@ import (
 // newAdd is the verb that makes objects.
 func newAdd(c *cli) *cobra.Command {
 	add := verbOf("add", "Add an object to the network",
-		`Add an object to the network. What was added is printed as ID:NAME:TIME.
+		`Add an object to the network and print it as ID:NAME:TIME.
 
-Nodes, agents, workers, deployments, tasks and calls are made by the system;
-adding one says what to do instead.`)
+The network creates nodes, agents, workers, deployments, tasks and calls
+automatically. If you try to add one, flowcli prints what to do instead.`)
 	for _, t := range things() {
 		if t.notAdded != "" {
 			add.AddCommand(refusal("add", t, t.notAdded))
@@ -150,7 +150,7 @@ func refusal(verb string, t thing, instead string) *cobra.Command {
 	return &cobra.Command{
 		Use:                t.name,
 		Aliases:            []string{t.plural},
-		Short:              "Says what to do instead",
+		Short:              "Print what to do instead",
 		Hidden:             true,
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -13,15 +13,17 @@ func newAddArgument(c *cli, t thing) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.name + " [NAME]",
 		Aliases: []string{t.plural},
-		Short:   "Put a plug on an argument of its target's function",
-		Long: `Put a plug on an argument of its target's function, as update plug --argument
-does. The argument itself is read from the function's signature; to have another,
-change the repository, then flowcli proc restart NAME.`,
+		Short:   "Connect a plug to an argument of its target function",
+		Long: `Connect a plug to an argument of its target function. This is the same as
+"flowcli update plug --argument".
+
+Arguments are read from the function's signature. To add one, change the code in the
+repository, then run "flowcli proc restart NAME".`,
 		Example: "flowcli add argument -n two --plug plug1",
 		Args:    atMostOne,
 	}
 	cmd.Flags().String("name", "", "name of the argument [required]")
-	plug := cmd.Flags().String("plug", "", "plug that is to fill it [required]")
+	plug := cmd.Flags().String("plug", "", "plug that supplies the argument [required]")
 	argv.Short(cmd.Flags(), "name", "n")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)

@@ -13,16 +13,18 @@ import (
 
 func newAddProcessor(c *cli, t thing) *cobra.Command {
 	cmd := addCommand(c, t)
-	cmd.Long = `Add a processor: code in a git repository, and how many CPUs run it.
+	cmd.Long = `Add a processor, which runs a module from a git repository.
 
-The repository, the reference and the module are checked at once; the
-environment is built in the background, and the processor starts unless
--rs stopped says otherwise. -w, -c with a number, -cs and --concurrency are one
-thing: how many calls run at the same time.`
+The repository, the git reference and the module are checked immediately. The
+environment is built in the background. The processor then starts, unless you pass
+-rs stopped.
+
+--concurrency sets how many calls can run concurrently. -w, -cs and -c with a number
+are aliases for it.`
 	cmd.Example = `flowcli add processor -n proc1 -g https://example.org/me/processors -m pyfi.processors.sample -h localhost -c 5
 flowcli add processor -n proc2 -g file:///srv/processors -m my.module -br develop -w 2 -rs stopped`
 	slotFlags(cmd.Flags())
-	cmd.Flags().Bool("deploy", false, "start at once, which is the default")
+	cmd.Flags().Bool("deploy", false, "start the processor immediately (the default)")
 	argv.Short(cmd.Flags(), "deploy", "d")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		object, err := newProcessor(c, cmd, args, t)
@@ -94,8 +96,8 @@ func (c *cli) unpin(object *messages.Object) {
 
 // slotFlags are the other ways to give a processor's concurrency.
 func slotFlags(flags *pflag.FlagSet) {
-	flags.Var(&wholeValue{}, "workers", "number of workers: the same as --concurrency")
-	flags.Var(&wholeValue{}, "cpus", "CPUs of the default deployment: the same as --concurrency")
+	flags.Var(&wholeValue{}, "workers", "number of workers; alias for --concurrency")
+	flags.Var(&wholeValue{}, "cpus", "number of CPUs for the default deployment; alias for --concurrency")
 	argv.Short(flags, "workers", "w")
 	argv.Short(flags, "cpus", "cs")
 	argv.SmallNumber(flags, "commit", "concurrency")

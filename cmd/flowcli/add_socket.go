@@ -15,12 +15,12 @@ const maxRaises = 5
 
 func newAddSocket(c *cli, t thing) *cobra.Command {
 	cmd := addCommand(c, t)
-	cmd.Long = `Add a socket: an address for one function of a processor's module, with a
-mailbox in front of it. -c raises the processor's concurrency, if it is lower.`
+	cmd.Long = `Add a socket, which is the address and durable mailbox of one function in a
+processor's module.`
 	cmd.Example = `flowcli add socket -n pyfi.processors.sample.do_this -q pyfi.queue1 -pn proc1 -t do_this
 flowcli add socket -n pyfi.processors.sample.do_something -q pyfi.queue1 -pn proc1 -t do_something -c 5`
 	slots := &wholeValue{}
-	cmd.Flags().Var(slots, "concurrency", "raise the processor's concurrency to this")
+	cmd.Flags().Var(slots, "concurrency", "raise the processor's concurrency to this number, if it is lower")
 	argv.Short(cmd.Flags(), "concurrency", "c")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		object, err := newObject(cmd, args, t)

@@ -29,21 +29,23 @@ func newBackup(c *cli) *cobra.Command {
 	var follow bool
 	cmd := &cobra.Command{
 		Use:   "backup FILE|DIR|-",
-		Short: "Copy the whole network into a file, while it goes on",
-		Long: `Copy the whole network into a file, while it goes on.
+		Short: "Back up a running network to a file",
+		Long: `Back up a running network to a file.
 
-Each call that was acknowledged before is in it, and so are objects, schedules,
-gates and dead letters. Code is not: it comes from git again. In a directory each
-backup is a file of its own, named by its time. With - it goes to stdout, for a
-program that encrypts it or sends it elsewhere.
+The backup contains every call that was acknowledged before it started, and all
+objects, schedules, gates and dead letters. It does not contain code, which is fetched
+from git again.
 
-With --follow it goes on until it is ended: what is committed is added each second, so that
-a loss of everything costs seconds, and "flow-node restore DIR --at TIME" goes back to any moment. Each
-day it begins anew with a whole backup.
+If the target is a directory, each backup is written to a new file with a timestamp in
+its name. Use - to write to stdout, for example to encrypt or upload the backup.
 
-The file holds all arguments, results and credentials: keep it as you keep those.
+With --follow, the command runs until you stop it. It appends committed changes every
+second and starts a new full backup every day. If all nodes fail, you lose only seconds
+of data. "flow-node restore DIR --at TIME" restores to any point in time.
 
-"flow-node restore FILE --data DIR" makes a node's data directory of it.`,
+A backup contains all arguments, results and credentials, so store it securely.
+
+To create a node's data directory from a backup, run "flow-node restore FILE --data DIR".`,
 		Example: `flowcli backup /backup/flow --keep 14
 flowcli backup /backup/flow --follow --keep 7
 flowcli backup verify /backup/flow/flow-20261220-030000.000.flowbak
@@ -71,8 +73,8 @@ flowcli backup - | age -r age1… > flow.age`,
 			return err
 		},
 	}
-	cmd.Flags().IntVar(&keep, "keep", 0, "in a directory: delete the network's oldest backups there, but for so many, and with --follow but for so many days (default all stay)")
-	cmd.Flags().BoolVar(&follow, "follow", false, "in a directory: go on, and add what is committed each second")
+	cmd.Flags().IntVar(&keep, "keep", 0, "number of this network's backups to keep in DIR, or number of days with --follow; older backups are deleted (default all)")
+	cmd.Flags().BoolVar(&follow, "follow", false, "keep running, and append committed changes to DIR every second")
 	argv.Word(cmd)
 	cmd.AddCommand(newVerify(c), newBackupLs(c))
 	return cmd

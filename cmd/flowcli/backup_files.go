@@ -60,9 +60,10 @@ func newBackupLs(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls DIR",
 		Short: "List the backups in a directory",
-		Long: `List the backups in a directory, the latest first, by their first lines.
+		Long: `List the backups in a directory, newest first.
 
-Whether one is whole says "flowcli backup verify".`,
+Only the header of each backup is read. To check that a backup is complete, run
+"flowcli backup verify".`,
 		Example: "flowcli backup ls /backup/flow",
 		Args:    atMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {

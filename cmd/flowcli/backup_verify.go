@@ -16,12 +16,12 @@ import (
 func newVerify(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify FILE|-",
-		Short: "Restore a backup on the side, and look whether all of it is there",
-		Long: `Restore a backup on the side, and look whether all of it is there.
+		Short: "Verify a backup with a test restore",
+		Long: `Verify a backup with a test restore.
 
-It is restored into a temporary directory (TMPDIR), which goes again. Each entry in
-it must lead to the state that the network's nodes had come to, and all that holds in
-a network must hold there. No network is needed.`,
+The backup is restored into a temporary directory under TMPDIR, which is deleted
+afterwards. Replaying each entry must produce the same state as on the original nodes,
+and the restored data must pass all consistency checks. No running network is needed.`,
 		Example: "flowcli backup verify /backup/flow/flow-20261220-030000.000.flowbak",
 		Args:    atMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -29,17 +29,17 @@ type callFilter struct {
 
 func (f *callFilter) define(c *cli, cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.BoolVar(&f.unfinished, "unfinished", false, "only calls that have not ended")
-	flags.StringVar(&f.tracking, "tracking", "", "only calls of this run")
-	flags.StringVar(&f.task, "task", "", "only calls of this task")
+	flags.BoolVar(&f.unfinished, "unfinished", false, "select only calls that have not completed")
+	flags.StringVar(&f.tracking, "tracking", "", "filter by run (tracking ID)")
+	flags.StringVar(&f.task, "task", "", "filter by task")
 	f.defineSince(cmd)
 	f.search.define(cmd)
-	flags.StringSliceVar(&f.states, "state", nil, "only calls in these states: queued, running, finished, failed, cancelled, expired")
+	flags.StringSliceVar(&f.states, "state", nil, "filter by state: queued, running, finished, failed, cancelled or expired")
 	for long, short := range map[string]string{"unfinished": "u", "tracking": "t", "task": "tk"} {
 		argv.Short(flags, long, short)
 	}
 	if flags.Lookup("socket") == nil {
-		flags.StringVar(&f.socket, "socket", "", "only calls of this socket")
+		flags.StringVar(&f.socket, "socket", "", "filter by socket")
 		argv.Short(flags, "socket", "s")
 	}
 	c.completeFields(cmd)
@@ -48,7 +48,7 @@ func (f *callFilter) define(c *cli, cmd *cobra.Command) {
 
 func (f *callFilter) defineSince(cmd *cobra.Command) {
 	f.since.now = time.Now
-	cmd.Flags().Var(&f.since, "since", "only calls that came since then: how long ago, like 90min, or a moment in UTC, like 2026-01-31")
+	cmd.Flags().Var(&f.since, "since", "select calls received since this time: a duration such as 90min, or a UTC timestamp such as 2026-01-31")
 }
 
 func (f *callFilter) given() bool {
@@ -136,7 +136,7 @@ func withArguments(ctx context.Context, net *client.Client, calls []*messages.Ca
 func (c *cli) takesCalls(cmd *cobra.Command, one func(cmd *cobra.Command, id string) error, many func(cmd *cobra.Command, net *client.Client, wanted *wantedCalls) error) {
 	f := &callFilter{}
 	c.takesCall(cmd, one)
-	cmd.Flags().Lookup("socket").Usage = "only calls of this socket; with an ID: that is the key that the call was given with --id, and this its socket"
+	cmd.Flags().Lookup("socket").Usage = "filter by socket; with an ID, treat the ID as an idempotency key (set with --id) of a call to this socket"
 	f.define(c, cmd)
 	alone := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -23,9 +23,9 @@ type callSearch struct {
 func (s *callSearch) define(cmd *cobra.Command) {
 	s.until.now = time.Now
 	flags := cmd.Flags()
-	flags.StringVar(&s.text, "text", "", "only calls with this text in an ID, a name, an argument, the result or the error, in any case; values over 256 KiB are not looked into")
-	flags.StringVar(&s.kind, "type", "", "only calls that failed with this: an exception's class or a base of it, with its module or without")
-	flags.Var(&s.until, "until", "only calls that came before then, written as for --since")
+	flags.StringVar(&s.text, "text", "", "search IDs, names, arguments, results and errors for this text, ignoring case; values over 256 KiB are skipped")
+	flags.StringVar(&s.kind, "type", "", "filter by error type: an exception class or base class, with or without its module")
+	flags.Var(&s.until, "until", "select calls received before this time, in the same format as --since")
 }
 
 func (s *callSearch) given() bool { return s.text != "" || s.kind != "" || s.until.text != "" }

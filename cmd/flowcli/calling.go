@@ -31,12 +31,12 @@ type callFlags struct {
 func (f *callFlags) define(cmd *cobra.Command) {
 	f.timeout.bare = second
 	flags := cmd.Flags()
-	flags.StringVar(&f.id, "id", "", "key of the call: the same key sent again is the same call")
-	flags.Var(&f.timeout, "timeout", "how long to wait for the result; a bare number is seconds (default as long as it takes)")
-	flags.BoolVar(&f.noWait, "no-wait", false, "print the call's ID as soon as it is safe, and do not wait for the result")
-	flags.Int32Var(&f.priority, "priority", 0, "higher runs first")
-	flags.BoolVar(&f.room, "wait-for-room", false, "while the mailbox is full wait, rather than be refused")
-	flags.BoolVar(&f.follow, "follow", false, "wait for all that the call sets off too, through plugs; what fails there fails the command")
+	flags.StringVar(&f.id, "id", "", "idempotency key; sending the same key again does not create another call")
+	flags.Var(&f.timeout, "timeout", "how long to wait for the result, in seconds or with a unit (default no timeout)")
+	flags.BoolVar(&f.noWait, "no-wait", false, "print the call's ID as soon as the call is stored, without waiting for the result")
+	flags.Int32Var(&f.priority, "priority", 0, "call priority; higher values run first")
+	flags.BoolVar(&f.room, "wait-for-room", false, "if the mailbox is full, wait instead of failing")
+	flags.BoolVar(&f.follow, "follow", false, "also wait for the calls that this call triggers through plugs, and fail if any of them fails")
 	argv.Short(flags, "id", "i")
 	argv.Short(flags, "follow", "f")
 }

@@ -13,13 +13,16 @@ import (
 // newCan is the verb that says whether somebody may do something, and why.
 func newCan(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "can-i RIGHT [NAME]",
-		Short:   "Say whether you may do something, and why",
-		Long:    "Say whether you, or with -u somebody else, have a right on a name, or on everything. The exit code is 0 if so, and 7 if not.",
+		Use:   "can-i RIGHT [NAME]",
+		Short: "Check whether you have a permission, and show why",
+		Long: `Check whether you have a permission on NAME, or on everything if NAME is omitted.
+Use -u to check another user.
+
+The exit code is 0 if the permission is granted, and 7 if it is not.`,
 		Example: "flowcli can-i RUN_TASK billing.pay\nflowcli can-i ADD_PROCESSOR -u joe",
 		Args:    wordsBetween(1, 2),
 	}
-	cmd.Flags().String("user", "", "somebody else")
+	cmd.Flags().String("user", "", "user to check (default the current user)")
 	argv.Short(cmd.Flags(), "user", "u")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		net, err := c.connectToLook()

@@ -24,14 +24,14 @@ var (
 
 // newCompletion prints scripts that let a shell complete verbs, flags and names.
 func newCompletion(c *cli) *cobra.Command {
-	verb := verbOf("completion", "Let a shell complete verbs, flags and names", `Let a shell complete verbs, flags and the names of what there is, when TAB is
-pressed: print the script that it reads for that.`,
+	verb := verbOf("completion", "Generate a shell completion script", `Generate a shell completion script. The script completes commands, flags and object
+names when you press Tab.`,
 		newScript(c, "bash", bashScript, "source <(flowcli completion bash)", "~/.bashrc"),
-		newScript(c, "zsh", zshScript, "source <(flowcli completion zsh)", "~/.zshrc, below compinit"),
+		newScript(c, "zsh", zshScript, "source <(flowcli completion zsh)", "~/.zshrc, after compinit"),
 		newScript(c, "fish", fishScript, "flowcli completion fish | source", "~/.config/fish/config.fish"),
 	)
 	verb.AddCommand(&cobra.Command{
-		Use: "powershell", Short: "There is none", Hidden: true, DisableFlagParsing: true,
+		Use: "powershell", Short: "Not supported", Hidden: true, DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "there is no completion for PowerShell").
 				WithHint("there is one for bash, zsh and fish")
@@ -43,13 +43,15 @@ pressed: print the script that it reads for that.`,
 func newScript(c *cli, name, script, line, file string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   name,
-		Short: "Print the script for " + name,
-		Long: fmt.Sprintf(`Print the script for %s. The line below completes in the shell that it is typed
-in; in %s it does so in each.`, name, file),
+		Short: "Generate the completion script for " + name,
+		Long: fmt.Sprintf(`Generate the completion script for %s.
+
+Run the example command to enable completion in the current shell. To enable it in
+every new shell, add the command to %s.`, name, file),
 		Example: line,
 		Args:    noArguments,
 	}
-	short := cmd.Flags().Bool("no-descriptions", false, "complete without saying what verbs and flags are for")
+	short := cmd.Flags().Bool("no-descriptions", false, "omit the descriptions of commands and flags from completions")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		program, options := cmd.Root().Name(), ""
 		if *short {

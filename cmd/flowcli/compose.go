@@ -24,24 +24,27 @@ const readAtOnce = 4
 
 // newCompose is the verb for a network as a document.
 func newCompose(c *cli) *cobra.Command {
-	return verbOf("compose", "Keep a network in a file: export it, compare, apply",
-		`Keep a network in a YAML file: queues, processors with their sockets, plugs.
+	return verbOf("compose", "Manage a network with a YAML file",
+		`Manage a network's queues, processors, sockets and plugs with a YAML file.
 
-export writes what there is, plan says what a file would change, and apply changes it:
-all of it or, if anything is refused, nothing. Applied twice a file changes nothing.
+"export" prints the current configuration, "plan" previews the changes that a file would
+make, and "apply" makes them. Changes are atomic: if one is rejected, none is applied.
+Applying the same file again changes nothing.
 
-A file with a name owns what it makes. What is gone from it later is deleted only with
---prune; what others have made stays.`,
+A file that declares a name owns the objects that it creates. If you later remove an
+object from the file, the object is deleted only with --prune. Objects that were created
+in other ways are kept.`,
 		newComposeExport(c), newComposePlan(c), newComposeApply(c))
 }
 
 func newComposeExport(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export [NAME]",
-		Short: "Write what people have made, or what the document NAME has, as a document",
-		Long: `Write what people have made, or what the document NAME has, as a document on stdout.
+		Short: "Export the network's configuration as a compose file",
+		Long: `Print all user-created objects as a compose file. With NAME, print only the objects
+that the compose file with that name owns.
 
-Ids, credentials, and what follows from code are left out.`,
+IDs, credentials and anything derived from code are omitted.`,
 		Example: "flowcli compose export > network.yaml\nflowcli compose export shop",
 		Args:    atMostOne,
 	}
@@ -69,24 +72,30 @@ Ids, credentials, and what follows from code are left out.`,
 type composeFlags struct{ prune, force, update bool }
 
 func (f *composeFlags) define(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete what a document of this name has made, and the file no longer has")
-	cmd.Flags().BoolVar(&f.force, "force", false, "delete also what holds calls, which are cancelled, and what others lead to it")
-	cmd.Flags().BoolVar(&f.update, "update", false, "read branches again, and roll out what they have got")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete objects that this file owns but no longer lists")
+	cmd.Flags().BoolVar(&f.force, "force", false, "delete objects even if they have pending calls or incoming plugs; the calls are cancelled and the plugs are deleted")
+	cmd.Flags().BoolVar(&f.update, "update", false, "fetch branches again and deploy their latest commits")
 }
 
 func newComposePlan(c *cli) *cobra.Command {
 	f := &composeFlags{}
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
-		Short: "Say what a file would change, and change nothing",
-		Long: `Say what a file would change, and change nothing. "-" reads it from stdin.
+		Short: "Preview the changes that a compose file would make",
+		Long: `Preview the changes that a compose file would make, without applying them. Use - to
+read the file from stdin.
 
-+ is added, ~ changes, - is deleted, ? is gone from the file and stays without --prune.`,
+Each change is marked with a symbol:
+
+  +  will be added
+  ~  will be changed
+  -  will be deleted
+  ?  was removed from the file, but is kept unless you pass --prune`,
 		Example: "flowcli compose plan network.yaml\nflowcli compose plan network.yaml --check || flowcli compose apply network.yaml --yes",
 		Args:    atMostOne,
 	}
 	f.define(cmd)
-	check := cmd.Flags().Bool("check", false, "end with code 11 if there is something to do")
+	check := cmd.Flags().Bool("check", false, "exit with code 11 if there are changes to apply")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		_, _, plan, err := c.plan(cmd, args, f)
 		if err != nil {
@@ -109,18 +118,19 @@ func newComposeApply(c *cli) *cobra.Command {
 	f := &composeFlags{}
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Make the network what a file says",
-		Long: `Make the network what a file says: all of it or, if anything is refused, nothing. "-"
-reads it from stdin.
+		Short: "Apply a compose file to the network",
+		Long: `Apply a compose file to the network. Changes are atomic: if one is rejected, none is
+applied. Use - to read the file from stdin.
 
-On a terminal it shows the changes and asks; elsewhere it needs --yes.`,
+In a terminal, the command shows the changes and asks for confirmation. Otherwise it
+requires --yes.`,
 		Example: "flowcli compose apply network.yaml\nflowcli compose apply network.yaml --yes --prune\nflowcli compose apply network.yaml --undo back.yaml",
 		Args:    atMostOne,
 	}
 	f.define(cmd)
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
 	argv.Short(cmd.Flags(), "yes", "y")
-	undo := cmd.Flags().String("undo", "", "write a document that takes the changes back to this file")
+	undo := cmd.Flags().String("undo", "", "write a compose file that reverts the changes to this path")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		net, request, plan, err := c.plan(cmd, args, f)
 		if err != nil {

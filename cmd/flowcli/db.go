@@ -11,7 +11,7 @@ import (
 
 // newDB answers for a database that does not exist: the nodes keep the state.
 func newDB(c *cli) *cobra.Command {
-	db := verbOf("db", "Not needed: the nodes keep all state", "The nodes keep all state; there is no database to look after.",
+	db := verbOf("db", "Not needed: the nodes store all state", "The nodes store all state, so there is no database to manage.",
 		nothingToDo(c, "init", "Not needed", "the nodes keep the state, and make what they need when they start"),
 		nothingToDo(c, "migrate", "Not needed", "the nodes keep the state, and read what earlier versions wrote; flowcli upgrade check says how far an upgrade is"),
 		newDrop(c, "drop"),

@@ -19,10 +19,10 @@ var dropped = []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, 
 // newDrop deletes all that people made, for whoever names the network.
 func newDrop(c *cli, name string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: name + " --yes NETWORK", Short: "Delete all objects but nodes, users and roles, and cancel their calls", Args: atMostOne,
+		Use: name + " --yes NETWORK", Short: "Delete all objects except nodes, users and roles, and cancel their calls", Args: atMostOne,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	yes := cmd.Flags().Bool("yes", false, "do it, to the network whose name follows")
+	yes := cmd.Flags().Bool("yes", false, "confirm the deletion; the network's name must follow")
 	argv.Short(cmd.Flags(), "yes", "y")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*yes || len(args) == 0 {

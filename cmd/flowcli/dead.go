@@ -20,11 +20,12 @@ import (
 // newDead is the verb for calls that failed for good, and for messages of which
 // no call was made.
 func newDead(c *cli) *cobra.Command {
-	return verbOf("dead", "Look at dead letters, send them again, drop them",
-		`Look at dead letters, change what they are sent again with, send them again or
-drop them. A dead letter is a call that failed or expired, or a message of which
-no call was made. "ls dead" lists them. In place of an ID, "last" is that of
-yours which died last.`,
+	return verbOf("dead", "Inspect, edit, redrive or drop dead letters",
+		`Inspect, edit, redrive (retry) or drop dead letters.
+
+A dead letter is a call that failed or expired, or a message that could not become a
+call. List dead letters with "flowcli ls dead". Use "last" instead of an ID to select
+your most recent dead letter.`,
 		c.findsElsewhere(newDeadShow(c)), c.findsElsewhere(newDeadEdit(c)), c.findsElsewhere(newDeadRedrive(c)), c.findsElsewhere(newDeadDrop(c)))
 }
 
@@ -39,12 +40,12 @@ type deadFilter struct {
 func (f *deadFilter) define(c *cli, cmd *cobra.Command) {
 	f.since.bare = second
 	flags := cmd.Flags()
-	flags.StringVar(&f.socket, "socket", "", "only those of this socket")
-	flags.StringVar(&f.kind, "type", "", "only those that died of this: an exception's class or a base of it, with its module or without, timeout, quarantined, expired, dead_letter, …")
-	flags.Var(&f.since, "since", "only those that died within this time; a bare number is seconds")
-	flags.StringVar(&f.tracking, "tracking", "", "only those of this run")
-	flags.StringVar(&f.task, "task", "", "only those of this task")
-	flags.StringSliceVar(&f.states, "state", nil, "only those that are failed, or expired")
+	flags.StringVar(&f.socket, "socket", "", "filter by socket")
+	flags.StringVar(&f.kind, "type", "", "filter by error type: an exception class or base class (with or without its module), timeout, quarantined, expired, dead_letter, …")
+	flags.Var(&f.since, "since", "select dead letters created within this duration, in seconds or with a unit")
+	flags.StringVar(&f.tracking, "tracking", "", "filter by run (tracking ID)")
+	flags.StringVar(&f.task, "task", "", "filter by task")
+	flags.StringSliceVar(&f.states, "state", nil, "filter by state: failed or expired")
 	argv.Short(flags, "socket", "s")
 	argv.Short(flags, "tracking", "t")
 	argv.Short(flags, "task", "tk")
@@ -108,7 +109,7 @@ func (f *deadFilter) pieces(ctx context.Context, net *client.Client, what string
 func newDeadShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show ID",
-		Short:   "Show a dead letter: why it died, the call, what it is sent again with",
+		Short:   "Show a dead letter's error, its call and the arguments for a redrive",
 		Example: "flowcli dead show 0193a1b2-c3d4-7001-8f00-0123456789ab",
 	}
 	takesID(cmd, "dead letter", func(cmd *cobra.Command, id string) error {
@@ -146,15 +147,17 @@ func (c *cli) showDead(l *messages.DeadInfo) error {
 func newDeadEdit(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "edit [ID…]",
-		Short: "Change what dead letters are sent again with",
-		Long: `Change what dead letters are sent again with. --data gives one of them other
-arguments, and is read like that of "task run"; --set and --unset change some
-arguments of many: of those that are named, or that a filter chooses. The calls keep
-the arguments with which they died.`,
+		Short: "Edit the arguments that dead letters are redriven with",
+		Long: `Edit the arguments that dead letters are redriven with. The original calls keep their
+arguments.
+
+--data replaces all arguments of one dead letter, in the same format as for
+"flowcli task run". --set and --unset change individual arguments of several dead
+letters, which you select by ID or with filters.`,
 		Example: `flowcli dead edit 0193a1b2-c3d4-7001-8f00-0123456789ab -d '{"one": 2, "two": 3}'
 flowcli dead edit --socket pyfi.processors.sample.add_two --type TypeError --set two=3`,
 	}
-	data := cmd.Flags().String("data", "", "all arguments: JSON, a Python literal or text")
+	data := cmd.Flags().String("data", "", "replace all arguments with this JSON, Python literal or text")
 	argv.Short(cmd.Flags(), "data", "d")
 	patch, f := &patchFlags{}, &deadFilter{}
 	patch.define(cmd)
@@ -261,13 +264,13 @@ func newDeadDrop(c *cli) *cobra.Command {
 	f := &deadFilter{}
 	cmd := &cobra.Command{
 		Use:   "drop [ID…]",
-		Short: "Forget dead letters; their calls stay in lists",
+		Short: "Drop dead letters, but keep their calls in the call history",
 		Example: `flowcli dead drop 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli dead drop --type expired --yes`,
 	}
 	f.define(c, cmd)
-	all := cmd.Flags().Bool("all", false, "all there are")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	all := cmd.Flags().Bool("all", false, "select all dead letters")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		if err := chosen(cmd, f, ids, *all); err != nil {
 			return err

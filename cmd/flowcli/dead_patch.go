@@ -21,9 +21,9 @@ type patchFlags struct {
 
 func (p *patchFlags) define(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&p.set, "set", nil, "NAME=VALUE: give one argument this value, and leave the others; may be repeated")
-	flags.StringArrayVar(&p.unset, "unset", nil, "leave this argument out; may be repeated")
-	flags.BoolVar(&p.dry, "dry-run", false, "only say whether their functions would take it")
+	flags.StringArrayVar(&p.set, "set", nil, "set one argument, as NAME=VALUE, and keep the others; can be repeated")
+	flags.StringArrayVar(&p.unset, "unset", nil, "remove this argument; can be repeated")
+	flags.BoolVar(&p.dry, "dry-run", false, "check whether the functions would accept the new arguments, without changing anything")
 }
 
 func (p *patchFlags) given() bool { return len(p.set)+len(p.unset) > 0 }

@@ -17,17 +17,18 @@ func newDeadRedrive(c *cli) *cobra.Command {
 	f := &deadFilter{}
 	cmd := &cobra.Command{
 		Use:   "redrive [ID…]",
-		Short: "Send dead letters again, each once",
-		Long: `Send dead letters again: those that are named, or those that a filter chooses. Each
-becomes a new call, whose parent is the dead one, and is a dead letter no more. Of
-those that a filter chooses, the ones that came first go first.`,
+		Short: "Retry dead letters as new calls",
+		Long: `Retry dead letters as new calls. Select them by ID or with filters.
+
+Each dead letter can be redriven once. It becomes a new call whose parent is the original
+call, and is removed from the dead letters. With filters, the oldest are redriven first.`,
 		Example: `flowcli dead redrive 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli dead redrive --socket pyfi.processors.sample.do_this --since 1h --dry-run
 flowcli dead redrive --all`,
 	}
 	f.define(c, cmd)
-	all := cmd.Flags().Bool("all", false, "all there are")
-	dry := cmd.Flags().Bool("dry-run", false, "only say what would become of them, of each 256 as if they were the only ones")
+	all := cmd.Flags().Bool("all", false, "select all dead letters")
+	dry := cmd.Flags().Bool("dry-run", false, "preview the result without redriving; each batch of 256 is evaluated independently")
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		if err := chosen(cmd, f, ids, *all); err != nil {
 			return err

@@ -13,11 +13,13 @@ import (
 // newDelete is the verb that removes objects.
 func newDelete(c *cli) *cobra.Command {
 	remove := verbOf("delete", "Delete an object",
-		`Delete an object. What holds calls, what others depend on, and a plug without
-which messages at a gate would wait for nothing, is refused without --force.
+		`Delete an object.
 
-Agents, workers, deployments, tasks, arguments and calls are kept by the system;
-deleting one says what to do instead.`)
+You need --force to delete an object that has pending calls or that other objects depend
+on. You also need it to delete a plug that messages at a gate are waiting for.
+
+The network manages agents, workers, deployments, tasks, arguments and calls
+automatically. If you try to delete one, flowcli prints what to do instead.`)
 	remove.Aliases = []string{"rm"}
 	for _, t := range things() {
 		if t.notDeleted != "" {
@@ -41,27 +43,29 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 		ValidArgsFunction: c.completeNames(t.kind),
 	}
 	if t.kind == messages.Kind_KIND_NODE {
-		cmd.Short = "Remove a node that is down for good"
+		cmd.Short = "Remove a node that is permanently down"
 	}
 	nameFlags(cmd, t.name)
-	forced := "also when it holds calls, which are cancelled, or others depend on it"
+	forced := "delete even if it has pending calls or other objects depend on it; the calls are cancelled"
 	if t.kind == messages.Kind_KIND_PLUG {
-		forced = "also when messages at a gate would wait for nothing without it: they become dead letters"
+		forced = "delete even if messages at a gate are waiting for this plug; they become dead letters"
 	}
 	if t.kind == messages.Kind_KIND_SCHEDULER {
-		forced = "also when it has processors: they go to the scheduler default, as its nodes do"
+		forced = "delete even if it has processors; its processors and nodes move to the default scheduler"
 	}
 	newOwner := new(string)
 	if t.kind == messages.Kind_KIND_USER {
-		cmd.Long = `Delete a user and their tokens. The command fails, and lists them, if the user has
-plugs, schedules, sinks or running workflows. Use --new-owner, --force or both.`
+		cmd.Long = `Delete a user and their tokens.
+
+If the user has plugs, schedules, sinks or running workflows, the command lists them and
+fails. In that case, use --new-owner, --force or both.`
 		forced = "cancel the user's workflows; without --new-owner, also delete their plugs and sinks and pause their schedules"
 		cmd.Flags().StringVar(newOwner, "new-owner", "", "transfer the user's objects to this user (admins only)")
 	}
 	force := cmd.Flags().Bool("force", false, forced)
 	compromised := new(bool)
 	if t.kind == messages.Kind_KIND_NODE {
-		cmd.Flags().BoolVar(compromised, "compromised", false, "others may have what was on its disk: give the network another secret, and say which named secrets need another value")
+		cmd.Flags().BoolVar(compromised, "compromised", false, "treat the node's disk as compromised: rotate the network secret, and list the secrets that need new values")
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)

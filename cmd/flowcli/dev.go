@@ -36,24 +36,26 @@ const hasReplaced = "flow.replaced"
 func newDev(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev [DIRECTORY|FILE]",
-		Short: "Run what is in a directory, anew with each save, and show results and errors",
-		Long: `Run the functions of a module as they are in a directory, without a commit, and anew with
-each save; show what becomes of their calls, whoever makes them. It needs a network on
-this machine, and goes on until it is interrupted: the functions stay as they were last.
+		Short: "Run a local directory's functions and reload them on every save",
+		Long: `Run a module's functions from a local directory, without committing them. The code is
+reloaded on every save, and the results and errors of all calls are shown, from any caller.
 
-What .gitignore names is left out, and so are virtual environments. The directory's own
-repository, if it has one, is not touched; once you have committed there, "spawn -g ."
-runs that in the place of the saves, and "dev --replace" the saves in its place again. After that,
-the socket of a function that is gone is not deleted unasked any more.
+The command needs a network on this machine, and runs until you interrupt it. The last
+version of the functions stays deployed.
 
---prefix does not change the names that stand in the code: what a function calls, or
-answers with, goes to the sockets without it.`,
+Virtual environments and files that match .gitignore are excluded. If the directory is a
+git repository, that repository is not modified. After you commit, "flowcli spawn -g ."
+deploys the commit instead of the working files, and "flowcli dev --replace" switches
+back. From then on, the sockets of removed functions are not deleted automatically.
+
+--prefix does not change socket names in your code. If a function calls a socket, or
+returns a workflow that names one, the name is used without the prefix.`,
 		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
-	module := cmd.Flags().String("module", "", "the module (default the only one that there is, or that of last time)")
-	prefix := cmd.Flags().String("prefix", "", "put in front of the names of sockets, with a dot")
-	replace := cmd.Flags().Bool("replace", false, "run the saves in the place of what was spawned from this directory, for all who call it")
+	module := cmd.Flags().String("module", "", "module to run (default the only module, or the one used last time)")
+	prefix := cmd.Flags().String("prefix", "", "prefix for socket names, joined with a dot")
+	replace := cmd.Flags().Bool("replace", false, "replace the code spawned from this directory with the working files, for all callers")
 	argv.Short(cmd.Flags(), "module", "m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d, err := c.newDevelopment(cmd.Context(), firstOf(append(args, ".")...), *module, *prefix)

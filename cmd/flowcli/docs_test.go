@@ -32,10 +32,10 @@ func TestDocs(t *testing.T) {
 func writeManual(root *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# flowcli\n\n%s\n\n", root.Long)
-	b.WriteString("This file is made from the commands: `go test ./cmd/flowcli -run Docs -update`.\n\n")
+	b.WriteString("This page is generated from flowcli's help. To update it, run\n`go test ./cmd/flowcli -run Docs -update`.\n\n")
 	fmt.Fprintf(&b, "```\n%s\n```\n\n", usageLine(root))
 	fmt.Fprintf(&b, "## Global options\n\n```\n%s```\n\n", flagLines(localFlags(root)))
-	b.WriteString("## Exit codes\n\n| code | meaning |\n|---|---|\n")
+	b.WriteString("## Exit codes\n\n| Code | Meaning |\n|---|---|\n")
 	for _, e := range exits {
 		fmt.Fprintf(&b, "| %d | %s |\n", e.code, e.meaning)
 	}
@@ -43,7 +43,7 @@ func writeManual(root *cobra.Command) string {
 	for _, cmd := range everyCommand(root) {
 		writeManualOf(&b, cmd)
 	}
-	b.WriteString("\n## Not made by hand\n\nThese say what to do instead, and exit with 2.\n\n| command | what to do instead |\n|---|---|\n")
+	b.WriteString("\n## Unsupported operations\n\nThese commands print what to do instead, and exit with code 2.\n\n| Command | What to do instead |\n|---|---|\n")
 	for _, t := range things() {
 		for _, row := range [][2]string{{"add", t.notAdded}, {"update", t.notUpdated}, {"delete", t.notDeleted}} {
 			if verb, instead := row[0], row[1]; instead != "" {
@@ -51,9 +51,14 @@ func writeManual(root *cobra.Command) string {
 			}
 		}
 	}
-	b.WriteString("\n## Commands of pyfi\n\n`--config`, `db init` and `db migrate` say in a line that they are not needed, and exit with 0. `web` and `api` print where the node serves them.\n")
-	b.WriteString("At a terminal `agent start` starts a node unless one runs here. `worker` lists workers; `scheduler` has `ls`, `add`, `update` and `delete`.\n")
-	b.WriteString("`db drop --yes NETWORK` and `db rebuild --yes NETWORK` take `DB_DROP`, which flowcli asks for, and the right to delete each object. They delete all but nodes, users, roles and the secrets of listed repositories; ended calls go with their retention. `db json` prints all objects. [pyfi's command line](pyfi.md) has the whole list.\n")
+	b.WriteString("\n## pyfi commands\n\nflowcli also accepts these pyfi commands. [pyfi's command line](pyfi.md) has the full list.\n\n")
+	b.WriteString("- `--config`, `db init` and `db migrate` print that they are not needed, and exit with code 0.\n")
+	b.WriteString("- `web` and `api` print the addresses of the node's web UI and API.\n")
+	b.WriteString("- In a terminal, `agent start` starts a node, unless one is already running on this machine.\n")
+	b.WriteString("- `worker` lists workers. `scheduler` has the subcommands `ls`, `add`, `update` and `delete`.\n")
+	b.WriteString("- `db json` prints all objects.\n")
+	b.WriteString("- `db drop --yes NETWORK` and `db rebuild --yes NETWORK` delete all objects except nodes, users,\n  roles and the secrets of listed repositories. Completed calls remain until their retention\n")
+	b.WriteString("  expires. You need permission to delete each object, and flowcli also checks for `DB_DROP`.\n")
 	return b.String()
 }
 

@@ -20,15 +20,17 @@ func newDoctor(c *cli) *cobra.Command {
 	var bundle string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Look for what is wrong with the network, and say what to do",
-		Long: `Look for what is wrong with the network and this machine, and say what to do about it:
-nodes, majorities, versions, clocks, disks, memory, backups, processors, failed calls,
-isolation, and the programs that workers need. The exit code is 11 if something is wrong.
+		Short: "Diagnose problems with the network and suggest fixes",
+		Long: `Diagnose problems with the network and this machine, and suggest fixes.
 
-With --bundle, what the network says of itself goes into a file, for whoever is to help:
-nodes, groups, slots, objects, dead letters and changes, but no arguments of calls, schedule
-data, code, error messages of calls or secrets.`,
-		Example: "flowcli doctor\nflowcli doctor || mail -s 'flow is ill' ops@example.org\nflowcli doctor --bundle ill.tar.gz",
+The checks cover nodes, quorums, versions, clocks, disks, memory, backups, processors,
+failed calls, isolation and the programs that workers need. The exit code is 11 if a
+check fails.
+
+--bundle writes a support bundle that describes the network's nodes, groups, slots,
+objects, dead letters and audit log. The bundle excludes call arguments, schedule data,
+code, the error messages of calls, and secrets.`,
+		Example: "flowcli doctor\nflowcli doctor || mail -s 'flow is unhealthy' ops@example.org\nflowcli doctor --bundle support.tar.gz",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if bundle != "" {
@@ -55,7 +57,7 @@ data, code, error messages of calls or secrets.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&bundle, "bundle", "", "write all that helps others to help into a new `file`, a .tar.gz")
+	cmd.Flags().StringVar(&bundle, "bundle", "", "write a support bundle to this new .tar.gz file")
 	return cmd
 }
 

@@ -30,8 +30,8 @@ type lineFlags struct {
 }
 
 func (f *lineFlags) define(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.given, "json-lines", false, "one call for each line of stdin, which is JSON; the results come in the same order, a line each")
-	cmd.Flags().Var(&f.concurrency, "concurrency", fmt.Sprintf("with --json-lines: the most calls at the same time, up to %d (default %d)", client.MaxUnanswered, linesAtOnce))
+	cmd.Flags().BoolVar(&f.given, "json-lines", false, "send one call for each line of JSON on stdin, and print one result per line in the same order")
+	cmd.Flags().Var(&f.concurrency, "concurrency", fmt.Sprintf("maximum number of concurrent calls with --json-lines, up to %d (default %d)", client.MaxUnanswered, linesAtOnce))
 }
 
 // check refuses flags that do not go together, and gives the most calls at the same time.

@@ -16,18 +16,18 @@ var exits = []struct {
 	kinds   []messages.KindError
 	meaning string
 }{
-	{0, nil, "success, and only then"},
-	{1, nil, "the call failed, was cancelled or expired, or with --follow one that it set off; or the processor or the adaptor failed"},
-	{2, []messages.KindError{messages.Invalid}, "wrong usage, or input that is not valid"},
-	{3, []messages.KindError{messages.NotFound}, "no such thing"},
-	{4, []messages.KindError{messages.Conflict}, "a conflict: a name taken, a key used for something else"},
-	{5, []messages.KindError{messages.Unavailable, messages.NotLeader}, "no node at the address, or the network cannot serve now"},
-	{6, []messages.KindError{messages.Deadline}, "not ended within --timeout, or the network gave no answer in time"},
-	{7, []messages.KindError{messages.Denied}, "not allowed"},
-	{8, []messages.KindError{messages.Exhausted}, "a bound was reached: a mailbox or a disk is full"},
-	{9, nil, "a defect in flowcli or in the network"},
-	{10, []messages.KindError{messages.Gone}, "the call has ended, and its record was dropped: it is not run again"},
-	{11, nil, "there is something to do, which --check or doctor was asked to find"},
+	{0, nil, "success"},
+	{1, nil, "a call failed, was cancelled or expired (with --follow, also a call that it triggered), or a processor or adaptor failed"},
+	{2, []messages.KindError{messages.Invalid}, "invalid usage or input"},
+	{3, []messages.KindError{messages.NotFound}, "not found"},
+	{4, []messages.KindError{messages.Conflict}, "conflict, such as a name or key that is already in use"},
+	{5, []messages.KindError{messages.Unavailable, messages.NotLeader}, "no node is reachable at the address, or the network is unavailable"},
+	{6, []messages.KindError{messages.Deadline}, "--timeout expired, or the network did not respond in time"},
+	{7, []messages.KindError{messages.Denied}, "permission denied"},
+	{8, []messages.KindError{messages.Exhausted}, "a limit was reached, such as a full mailbox or disk"},
+	{9, nil, "internal error in flowcli or the network"},
+	{10, []messages.KindError{messages.Gone}, "the call has completed and its record was deleted; it is not run again"},
+	{11, nil, "--check or doctor found something that needs action"},
 	{130, nil, "interrupted"},
 }
 

@@ -13,17 +13,18 @@ import (
 
 // newExplain is the verb that says why.
 func newExplain(c *cli) *cobra.Command {
-	return verbOf("explain", "Say why something is as it is", "Say why something is as it is.", newExplainCall(c), newExplainProcessor(c), newExplainSink(c))
+	return verbOf("explain", "Explain an object's state", "Explain the state of a call, a processor or a sink.", newExplainCall(c), newExplainProcessor(c), newExplainSink(c))
 }
 
 func newExplainCall(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "call [ID]",
-		Short: "Say what a call waits for and since when, or how it ended",
-		Long: `Say what a call waits for and since when, or how it ended. The cause is one of:
-blocked, build_failed, building, ended, gate, host_gone, leased, no_cpu,
-no_leader, no_slot, no_worker, ordered, paused, processor_deleted, rate_limited, retry,
-running, starting, stopped, turn.`,
+		Short: "Explain why a call is waiting, or how it completed",
+		Long: `Explain why a call is waiting and for how long, or how it completed.
+
+The cause is one of blocked, build_failed, building, ended, gate, host_gone, leased,
+no_cpu, no_leader, no_slot, no_worker, ordered, paused, processor_deleted, rate_limited,
+retry, running, starting, stopped or turn.`,
 		Example: `flowcli explain call 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	}

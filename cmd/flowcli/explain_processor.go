@@ -19,9 +19,11 @@ func newExplainProcessor(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "processor [NAME]",
 		Aliases: []string{"processors", "proc"},
-		Short:   "Say what a processor does, what its calls wait for, and what helps",
-		Long: `Say what a processor does now, and on which nodes; how many of its calls wait,
-since when and for what; and the command that helps.`,
+		Short:   "Explain a processor's state and why its calls are waiting",
+		Long: `Explain what a processor is doing, and on which nodes.
+
+The output shows how many calls are waiting, for how long and why. It also suggests a
+command to fix the problem.`,
 		Example:           "flowcli explain processor etl",
 		Args:              atMostOne,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_PROCESSOR),

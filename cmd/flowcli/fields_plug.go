@@ -3,13 +3,13 @@ package main
 import "github.com/elasticcode/flow/messages"
 
 var plugFields = []field{
-	{path: "plug.source", long: "source", short: "s", usage: "name of the socket that it leads from", required: true},
-	{path: "plug.target", long: "target", short: "t", usage: "name of the socket that it leads to", required: true},
-	{path: "plug.queue", long: "queue", short: "q", usage: "name of its queue (default the target's)"},
-	{path: "plug.argument", long: "argument", usage: "argument of the target's function that it fills (default the first)"},
+	{path: "plug.source", long: "source", short: "s", usage: "name of the source socket", required: true},
+	{path: "plug.target", long: "target", short: "t", usage: "name of the target socket", required: true},
+	{path: "plug.queue", long: "queue", short: "q", usage: "name of the plug's queue (default the target socket's queue)"},
+	{path: "plug.argument", long: "argument", usage: "argument of the target function that the plug supplies (default the first)"},
 	{path: "plug.type", long: "type", form: asChoice, choices: messages.PlugTypes, initial: messages.ResultPlug,
-		usage: messages.PlugTypesHelp + " (default " + messages.ResultPlug + ")"},
-	{path: "plug.description", long: "description", usage: "what it is for"},
+		usage: "RESULT forwards results, and ERROR forwards the errors of calls that failed permanently (default " + messages.ResultPlug + ")"},
+	{path: "plug.description", long: "description", usage: "free-form description"},
 }
 
 var plugColumns = standard(

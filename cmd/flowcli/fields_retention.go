@@ -4,9 +4,9 @@ package main
 // where they say 0.
 func retentionFields(spec, otherwise string) []field {
 	return []field{
-		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long a finished or cancelled call is kept; a bare number is seconds; 0: " + otherwise},
-		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "how many finished calls, and as many cancelled ones, a socket keeps; 0: " + otherwise},
-		{path: spec + ".dead_age", long: "dead-age", form: asSeconds, usage: "how long a failed or expired call is kept; a bare number is seconds; 0: " + otherwise},
-		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "how many failed calls, and as many expired ones, a socket keeps; 0: " + otherwise},
+		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long to retain finished and cancelled calls, in seconds or with a unit; 0 uses " + otherwise},
+		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "number of finished calls to retain per socket, and separately of cancelled calls; 0 uses " + otherwise},
+		{path: spec + ".dead_age", long: "dead-age", form: asSeconds, usage: "how long to retain failed and expired calls, in seconds or with a unit; 0 uses " + otherwise},
+		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "number of failed calls to retain per socket, and separately of expired calls; 0 uses " + otherwise},
 	}
 }

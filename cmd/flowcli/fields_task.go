@@ -1,6 +1,6 @@
 package main
 
 var taskFields = []field{
-	{path: "task.code", long: "code", short: "c", form: asTextFile, usage: "file with the function that is put in the place of the repository's"},
-	{path: "task.mixin", long: "mixin", form: asSwitch, usage: "the module has no such function: it is mixed in as a new one"},
+	{path: "task.code", long: "code", short: "c", form: asTextFile, usage: "file with source code that overrides the function in the repository"},
+	{path: "task.mixin", long: "mixin", form: asSwitch, usage: "add the code to the module as a new function"},
 }

@@ -7,11 +7,11 @@ import (
 )
 
 var userFields = []field{
-	{path: "user.email", long: "email", short: "e", usage: "address of the user"},
-	{path: "user.password", long: "password", short: "p", usage: "password; without it, it is asked for"},
-	{path: "user.roles", long: "role", form: asWords, usage: "roles, with commas between several: admin, operator, viewer, author, or others of flowcli ls roles"},
-	{path: "user.service", long: "service", form: asSwitch, only: onAdd, usage: "a program: it has tokens, and no password"},
-	{path: "enabled", long: "enabled", form: asBoolean, only: onUpdate, usage: "false: the user may not use the network"},
+	{path: "user.email", long: "email", short: "e", usage: "email address of the user"},
+	{path: "user.password", long: "password", short: "p", usage: "password of the user; if omitted, you are prompted for it"},
+	{path: "user.roles", long: "role", form: asWords, usage: `comma-separated roles: admin, operator, viewer, author, or any other role in "flowcli ls roles"`},
+	{path: "user.service", long: "service", form: asSwitch, only: onAdd, usage: "create a service account, which has tokens but no password"},
+	{path: "enabled", long: "enabled", form: asBoolean, only: onUpdate, usage: "whether the user can access the network"},
 }
 
 var userColumns = standard(

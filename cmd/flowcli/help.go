@@ -143,7 +143,7 @@ func indent(text string) string {
 func newHelp(c *cli, root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
 		Use:     "help [COMMAND…]",
-		Short:   "Explain a command",
+		Short:   "Show help for a command",
 		Example: "flowcli help add queue",
 		GroupID: groupOther,
 		RunE: func(_ *cobra.Command, words []string) error {

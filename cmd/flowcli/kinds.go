@@ -23,7 +23,7 @@ func things() []thing {
 	return []thing{
 		{
 			kind: messages.Kind_KIND_QUEUE, name: "queue", plural: "queues",
-			fields: append(slices.Clone(queueFields), retentionFields("queue", "what the network says")...), columns: queueColumns,
+			fields: append(slices.Clone(queueFields), retentionFields("queue", "the network's setting")...), columns: queueColumns,
 		},
 		{
 			kind: messages.Kind_KIND_PROCESSOR, name: "processor", plural: "processors",
@@ -31,7 +31,7 @@ func things() []thing {
 		},
 		{
 			kind: messages.Kind_KIND_SOCKET, name: "socket", plural: "sockets",
-			fields: append(slices.Clone(socketFields), retentionFields("socket", "what its queue says")...), columns: socketColumns,
+			fields: append(slices.Clone(socketFields), retentionFields("socket", "the queue's setting")...), columns: socketColumns,
 		},
 		{
 			kind: messages.Kind_KIND_PLUG, name: "plug", plural: "plugs",
@@ -79,9 +79,9 @@ func things() []thing {
 		},
 		{
 			kind: messages.Kind_KIND_NETWORK, name: "network", plural: "networks", columns: networkColumns,
-			fields: append(retentionFields("network", "7 days, a million calls; dead ones 30 days, 100,000"),
-				field{path: "network.access", long: "access", form: asChoice, choices: []string{"open", "closed"}, usage: "open: everybody may do everything; closed: what they have the rights for"},
-				field{path: "network.apart", long: "apart", form: asBoolean, usage: "processors get apart when somebody who may not do everything changes their code"}),
+			fields: append(retentionFields("network", "the default (7 days and 1,000,000 calls; for failed and expired calls, 30 days and 100,000)"),
+				field{path: "network.access", long: "access", form: asChoice, choices: []string{"open", "closed"}, usage: "open allows everyone to do everything; closed requires authentication and enforces permissions"},
+				field{path: "network.apart", long: "apart", form: asBoolean, usage: "isolate a processor when a user who is not an admin changes its code"}),
 			notAdded:   "a network is made when its first node is started",
 			notDeleted: "a network ends with its nodes: stop each of them",
 		},

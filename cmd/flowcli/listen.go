@@ -20,33 +20,38 @@ import (
 func newListen(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "listen",
-		Short: "Show what happens to calls, as it happens",
-		Long: `Show what happens to calls, as it happens: one JSON object a line.
+		Short: "Stream call events in real time",
+		Long: `Stream call events in real time, as one JSON object per line.
 
-Channels: task (a call was received, is running, has ended), log (what an attempt
-has printed, when it is over), output (results), lifecycle (the status of
-processors), * for all. A listener that reads too slowly is told how many
-messages it has missed, and holds up nobody.
+Channels:
 
-With --adaptor each message is given to a Python function: to a method of a class,
-of which one object is made, or to a function of a module. The current directory
-is where modules are looked for first. A function that raises, or takes longer for
-a message than --adaptor-timeout, ends it all; what it has not taken does not
-count.`,
+  task       a call was received, started or completed
+  log        the output of an attempt, after the attempt completes
+  output     results
+  lifecycle  processor status changes
+  *          all channels
+
+A slow listener never blocks the network. It misses messages instead, and is notified of
+how many it missed.
+
+--adaptor passes each message to a Python function or method. For a method, one instance
+of the class is created. Modules are searched for in the current directory first. If the
+adaptor raises an exception or exceeds --adaptor-timeout, the command exits. Messages that
+the adaptor did not process are not counted.`,
 		Example: `flowcli listen --name proc1 --channel task
 flowcli listen -n pyfi.queue1.proc1 -c '*' --since 10m --count 100
 flowcli listen -n proc1 -c output -a my.module.MyClass.process`,
 		Args: noArguments,
 	}
-	name := cmd.Flags().String("name", "", "name of a socket, a processor or a queue, or QUEUE.PROCESSOR; * is everything [required]")
-	channel := cmd.Flags().StringSlice("channel", nil, "task, log, output, lifecycle or * [required]")
-	path := cmd.Flags().String("adaptor", "", "Python function that gets each message: module.Class.method or module.function")
+	name := cmd.Flags().String("name", "", "socket, processor, queue or QUEUE.PROCESSOR to listen to, or * for everything [required]")
+	channel := cmd.Flags().StringSlice("channel", nil, "channels to listen to: task, log, output, lifecycle or * [required]")
+	path := cmd.Flags().String("adaptor", "", "Python function to call with each message, as module.Class.method or module.function")
 	limit := &durationValue{bare: second, time: adaptorLimit}
-	cmd.Flags().Var(limit, "adaptor-timeout", "how long the adaptor may take for one message; a bare number is seconds (default 1m)")
-	tracking := cmd.Flags().String("tracking", "", "only calls of this run")
-	count := cmd.Flags().Int("count", 0, "end after this many messages (default never)")
+	cmd.Flags().Var(limit, "adaptor-timeout", "time limit for the adaptor to process one message, in seconds or with a unit (default 1m)")
+	tracking := cmd.Flags().String("tracking", "", "filter by run (tracking ID)")
+	count := cmd.Flags().Int("count", 0, "exit after this many messages (default no limit)")
 	since := &durationValue{bare: second}
-	cmd.Flags().Var(since, "since", "begin with what has happened in this time; a bare number is seconds (default from now on)")
+	cmd.Flags().Var(since, "since", "start with past events from this duration, in seconds or with a unit (default only new events)")
 	argv.Short(cmd.Flags(), "name", "n")
 	argv.Short(cmd.Flags(), "channel", "c")
 	c.register(cmd, "name", c.completeHeard)

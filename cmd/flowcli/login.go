@@ -22,22 +22,25 @@ import (
 func newLogin(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "login [ADDRESS]",
-		Short: "Log in to a network that is closed",
-		Long: `Log in with a name and a password, or with a token. Only a token is kept, in
-$XDG_CONFIG_HOME/elasticflow/credentials, where flowcli and the Go client find it.
+		Short: "Log in to a closed network",
+		Long: `Log in to a closed network (one that requires authentication) with a user name and
+password, or with a token.
 
-On the machine of a node, the user that it runs as needs no login. What is piped
-in is the password, or with --with-token the token.
+Only a token is saved, in $XDG_CONFIG_HOME/elasticflow/credentials. flowcli and the Go
+client read it from there. Piped input is read as the password, or as the token with
+--with-token.
 
-The address that "flowcli add user" prints ends in # and a hash, by which the
-network's certificates are known: it needs no --authority.`,
+On a node's own machine, the user that runs the node does not need to log in.
+
+The address that "flowcli add user" prints ends with # and a fingerprint of the network's
+certificate authority. With that address, you do not need --authority.`,
 		Example: "flowcli login\nflowcli login https://flow.example.com:7460 -u joe\nflowcli login --with-token < token.txt",
 		Args:    atMostOne,
 	}
 	cmd.Flags().String("user", "", "name of the user")
 	argv.Short(cmd.Flags(), "user", "u")
-	authority := cmd.Flags().String("authority", "", "`file` with the certificate that the nodes' are signed by: authority.pem in a node's data directory")
-	withToken := cmd.Flags().Bool("with-token", false, "read a token from stdin, in place of a password")
+	authority := cmd.Flags().String("authority", "", "file with the CA certificate that signed the nodes' certificates (authority.pem in a node's data directory)")
+	withToken := cmd.Flags().Bool("with-token", false, "read a token from stdin instead of a password")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			if err := c.loginAt(cmd.Context(), args[0]); err != nil {
@@ -194,7 +197,7 @@ func (c *cli) secret(ctx context.Context, prompt string) (string, error) {
 // newLogout is the verb that ends what login got.
 func newLogout(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "Revoke the token that login got, and forget it", Example: "flowcli logout",
+		Use: "logout", Short: "Revoke and delete the saved login token", Example: "flowcli logout",
 		DisableFlagParsing: true, // it takes none, and minds none
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			addresses, err := c.whereToCall()

@@ -18,9 +18,11 @@ import (
 
 // newLs is the verb that lists objects.
 func newLs(c *cli) *cobra.Command {
-	ls := verbOf("ls", "List objects and their relations",
-		`List objects, or show one with what belongs to it. Singular and plural mean
-the same, except that "ls calls" lists calls and "ls call" shows one.`)
+	ls := verbOf("ls", "List or show objects",
+		`List objects, or show one object with its related objects.
+
+Singular and plural names are interchangeable, except that "ls calls" lists calls and
+"ls call" shows one call.`)
 	for _, t := range things() {
 		if t.kind != messages.Kind_KIND_UNSPECIFIED {
 			ls.AddCommand(newLsObjects(c, t))
@@ -44,9 +46,9 @@ func newLsObjects(c *cli, t thing) *cobra.Command {
 		cmd.Long = lsProcessorsLong
 	}
 	nameFlags(cmd, t.name)
-	page := cmd.Flags().Int("page", 1, "page to show, with --rows")
-	rows := cmd.Flags().Int("rows", 0, "rows of a page; 0: all")
-	filter := cmd.Flags().String("filter", "", "only those with FIELD=VALUE, with commas between several; fields: name, status, owner, processor, node, queue, task")
+	page := cmd.Flags().Int("page", 1, "page number, used with --rows")
+	rows := cmd.Flags().Int("rows", 0, "rows per page; 0 shows all rows")
+	filter := cmd.Flags().String("filter", "", "comma-separated FIELD=VALUE filters on name, status, owner, processor, node, queue or task")
 	argv.Short(cmd.Flags(), "page", "p")
 	argv.Short(cmd.Flags(), "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

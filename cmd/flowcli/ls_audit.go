@@ -16,21 +16,22 @@ import (
 func newLsAudit(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit [NAME]",
-		Short: "List who changed what, and when: the latest first",
-		Long: `List who changed what, and when: queues, processors, sockets, plugs, users, roles,
-tokens, secrets, nodes and the network itself. Who ran what is in flowcli ls calls.
+		Short: "Show the audit log, newest first",
+		Long: `Show the audit log, newest first. It records who changed queues, processors, sockets,
+plugs, users, roles, tokens, secrets, nodes and the network itself, and when. To see who
+ran a call, use "flowcli ls calls".
 
-It goes back 90 days, or 100,000 changes. On an open network people are who they
-say to be.`,
+The log retains up to 90 days or 100,000 changes. On an open network (one without
+authentication), user names are not verified.`,
 		Example: "flowcli ls audit --since 7d\nflowcli ls audit --who joe\nflowcli ls audit billing",
 		Args:    atMostOne,
 	}
 	since := &sinceValue{now: time.Now}
 	flags := cmd.Flags()
-	flags.Var(since, "since", "only what was changed since then, e.g. 90min, 7d or 2026-01-31")
-	who := flags.String("who", "", "only what this user changed")
-	object := flags.String("object", "", "only changes of what has this name or id")
-	rows := flags.Int("rows", defaultRows, "rows to show, at most 1000; without it, jsonl and csv return every row")
+	flags.Var(since, "since", "show changes since this time, such as 90min, 7d or 2026-01-31")
+	who := flags.String("who", "", "filter by the user who made the change")
+	object := flags.String("object", "", "filter by object name or ID")
+	rows := flags.Int("rows", defaultRows, "number of rows to show, up to 1000; if omitted, jsonl and csv output include all rows")
 	argv.Short(flags, "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *rows < 1 || *rows > messages.MaxPageRows {

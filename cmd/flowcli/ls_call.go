@@ -16,13 +16,15 @@ import (
 func newLsCall(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "call [ID]",
-		Short: "Show a call: where it came from, and what happened to it",
-		Long: `Show a call: where it came from, and what happened to it. With --name the
-latest call of that name is shown.
+		Short: "Show a call's origin and history",
+		Long: `Show a call's origin and history. With --name, show the latest call with that name.
 
-In JSON, "attempts" counts how often a slot was given the call, also when it was
-taken back before it began; "tries" only the attempts that failed or took too
-long, "crashes" those whose worker died, "lost" those whose node went.`,
+JSON output includes these counters:
+
+  attempts  times the call was assigned to a slot, even if it did not start there
+  tries     attempts that failed or timed out
+  crashes   attempts whose worker crashed
+  lost      attempts whose node was lost`,
 		Example: `flowcli ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab -r
 flowcli ls call -n pyfi.processors.sample.do_this
 flowcli ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab --tree
@@ -34,13 +36,13 @@ flowcli -o json ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	c.register(cmd, "name", c.completeNames(messages.Kind_KIND_SOCKET))
 	result := cmd.Flags().Bool("result", false, "include the result of the call")
 	argv.Short(cmd.Flags(), "result", "r")
-	tree := cmd.Flags().Bool("tree", false, "draw the calls that it caused, with the state of each that has not finished")
+	tree := cmd.Flags().Bool("tree", false, "show the tree of calls that this call triggered, with the state of each unfinished call")
 	argv.Short(cmd.Flags(), "tree", "t")
-	graph := cmd.Flags().Bool("graph", false, "draw all calls of its run")
+	graph := cmd.Flags().Bool("graph", false, "show a graph of all calls in the run")
 	argv.Short(cmd.Flags(), "graph", "g")
-	flow := cmd.Flags().Bool("flow", false, "draw the sockets of its workflow, or of its run, and list their calls")
+	flow := cmd.Flags().Bool("flow", false, "show a graph of the sockets in the call's workflow or run, and list their calls")
 	argv.Short(cmd.Flags(), "flow", "f")
-	web := cmd.Flags().Bool("web", false, "print the address of its page in the web UI")
+	web := cmd.Flags().Bool("web", false, "print the URL of the call's page in the web UI")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		id, err := c.callNamed(cmd, args)
 		if err != nil {

@@ -39,17 +39,17 @@ func newLsCalls(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "calls",
 		Short: "List calls, newest first",
-		Long: `List calls, newest first, a page at a time.
+		Long: `List calls, newest first, one page at a time.
 
--i, -t and -tk may stand alone: -i prints only the ids, -t and -tk add a column
-with the run and with the function.
+-i, -t and -tk can be used without a value. -i then prints only IDs, -t adds a column for
+the run, and -tk adds a column for the function.
 
--o jsonl and --csv give all calls that are chosen, one a line as they come, unless
-a page is asked for. JSON has the arguments and the result of each.
+-o jsonl and --csv stream all matching calls, one per line, unless you request a page.
+JSON output includes each call's arguments and result.
 
-What waits at a gate for its other arguments is no call yet and is not listed: a
-line below the table counts it ("at_gates" in JSON; at most 1,000 of a
-partition), "flowcli ls gates" shows where, "flowcli ls call ID" shows one.`,
+Messages that are waiting at a gate for other arguments are not calls yet, so they are not
+listed. Their count appears below the table, or as "at_gates" in JSON, and includes up to
+1,000 per partition. Use "flowcli ls gates" to find them, and "flowcli ls call ID" to show one.`,
 		Example: `flowcli ls calls
 flowcli ls calls -p 2 -r 20 -u
 flowcli ls calls -s pyfi.processors.sample.do_this --state failed
@@ -63,17 +63,17 @@ flowcli ls calls --text "order 17" --since 2026-01-31`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.page, "page", 1, "page to show")
-	flags.IntVar(&f.rows, "rows", defaultRows, "rows of a page, at most 1000; as JSON or YAML, which have the results in them, 100")
-	flags.BoolVar(&f.unfinished, "unfinished", false, "only calls that have not ended")
+	flags.IntVar(&f.page, "page", 1, "page number")
+	flags.IntVar(&f.rows, "rows", defaultRows, "rows per page, up to 1000, or up to 100 for JSON and YAML, which include results")
+	flags.BoolVar(&f.unfinished, "unfinished", false, "select only calls that have not completed")
 	flags.BoolVar(&f.ascend, "ascend", false, "oldest first")
-	flags.StringVar(&f.id, "id", "", "only the call with this ID; alone: print only the IDs")
-	flags.StringVar(&f.tracking, "tracking", "", "only calls of this run; alone: show the run")
-	flags.StringVar(&f.task, "task", "", "only calls of this task; alone: show the function")
-	flags.StringVar(&f.socket, "socket", "", "only calls of this socket")
+	flags.StringVar(&f.id, "id", "", "filter by call ID; without a value, print only IDs")
+	flags.StringVar(&f.tracking, "tracking", "", "filter by run (tracking ID); without a value, add a column for the run")
+	flags.StringVar(&f.task, "task", "", "filter by task; without a value, add a column for the function")
+	flags.StringVar(&f.socket, "socket", "", "filter by socket")
 	f.defineSince(cmd)
 	f.search.define(cmd)
-	flags.StringSliceVar(&f.states, "state", nil, "only calls in these states")
+	flags.StringSliceVar(&f.states, "state", nil, "filter by state")
 	for long, short := range map[string]string{"page": "p", "rows": "r", "unfinished": "u", "ascend": "a", "id": "i", "tracking": "t", "task": "tk", "socket": "s"} {
 		argv.Short(flags, long, short)
 	}

@@ -18,9 +18,11 @@ const listedCommits = 30
 func newLsCommits(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "commits [PROCESSOR]",
-		Short: "List the latest commits of a processor's branch, and which one runs",
-		Long: `List the latest 30 commits of a processor's branch, which one runs, and which is
-being rolled out. "flowcli update processor NAME --commit HASH" goes back to one.`,
+		Short: "List recent commits on a processor's branch",
+		Long: `List the latest 30 commits on a processor's branch. The list marks the commit that is
+running and any commit that is being rolled out.
+
+To roll back, run "flowcli update processor NAME --commit HASH".`,
 		Example:           "flowcli ls commits proc1",
 		Args:              atMostOne,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_PROCESSOR),

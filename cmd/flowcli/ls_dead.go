@@ -18,17 +18,17 @@ func newLsDead(c *cli) *cobra.Command {
 	f := &deadFilter{}
 	cmd := &cobra.Command{
 		Use:     "dead",
-		Short:   "List dead letters: calls that failed or expired, messages of which no call was made",
+		Short:   "List dead letters (failed or expired calls, and messages that could not become calls)",
 		Example: "flowcli ls dead\nflowcli ls dead --socket pyfi.processors.sample.do_this --type ValueError --since 1h",
 		Args:    noArguments,
 	}
 	f.define(c, cmd)
-	rows := cmd.Flags().Int("rows", defaultRows, "rows of a page, at most 256; without --rows and --page, jsonl and csv return every row")
-	page := cmd.Flags().Int("page", 1, "page to show")
+	rows := cmd.Flags().Int("rows", defaultRows, "rows per page, up to 256; without --rows and --page, jsonl and csv output include all rows")
+	page := cmd.Flags().Int("page", 1, "page number")
 	argv.Short(cmd.Flags(), "rows", "r")
 	argv.Short(cmd.Flags(), "page", "p")
-	summary := cmd.Flags().Bool("summary", false, "count them by socket and type of error")
-	ids := cmd.Flags().Bool("id", false, "print only the IDs")
+	summary := cmd.Flags().Bool("summary", false, "count dead letters by socket and error type")
+	ids := cmd.Flags().Bool("id", false, "print only IDs")
 	argv.Short(cmd.Flags(), "id", "i")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *summary {

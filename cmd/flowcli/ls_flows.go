@@ -14,10 +14,12 @@ import (
 func newLsFlows(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "flows",
-		Short: "List the groups of sockets that plugs connect, the worst first",
-		Long: `List the groups of sockets that plugs connect, the worst first. Each is named for
-its first socket. One is in trouble if a socket of it is full, is held back, or has
-dead letters.`,
+		Short: "List flows (groups of sockets connected by plugs), least healthy first",
+		Long: `List flows, least healthy first. A flow is a group of sockets that are connected by
+plugs, and is named after its first socket.
+
+A flow is shown as "in trouble" if any of its sockets is full, is under backpressure or
+has dead letters.`,
 		Example: "flowcli ls flows",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -19,7 +19,7 @@ func newLsGates(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "gates [SOCKET]",
 		Aliases: []string{"gate"},
-		Short:   "List gates: which arguments have arrived at sockets, and which are missing",
+		Short:   "List gates with their received and missing arguments",
 		Example: "flowcli ls gates\nflowcli ls gates pyfi.processors.sample.add_two",
 		Args:    atMostOne,
 

@@ -16,21 +16,23 @@ func newLsSlots(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "slots [PROCESSOR]",
 		Aliases: []string{"slot"},
-		Short:   "List what the slots of the nodes do now: who has the CPUs, and who waits for one",
-		Long: `List the slots that have a worker or wait for a CPU, as the nodes say now.
+		Short:   "List slots and their current CPU use",
+		Long: `List the slots that currently have a worker or are waiting for a CPU.
 
-busy     a call runs
-lending  its call waits for another's result, and others use the CPU
-waiting  for a CPU, or for the memory that --memory asks for; 1 is next in line
-idle     it has a CPU, which the next that waits gets
-parked   its worker waits without a CPU, and is warm`,
+A slot is in one of these states:
+
+  busy     running a call
+  lending  its call is waiting for another call's result, so other slots can use its CPU
+  waiting  waiting for a CPU, or for the memory set with --memory; position 1 is next
+  idle     holding a CPU, which it releases to the next waiting slot
+  parked   keeping a warm worker, without a CPU`,
 		Example: "flowcli ls slots\nflowcli ls slots pyfi.processors.sample",
 		Args:    atMostOne,
 
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_PROCESSOR),
 	}
 	nameFlags(cmd, "processor")
-	node := cmd.Flags().String("node", "", "only those of this node")
+	node := cmd.Flags().String("node", "", "filter by node")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		request := &messages.ListSlotsRequest{Node: *node}
 		if len(args) > 0 || cmd.Flag("name").Changed || cmd.Flag("id").Changed {

@@ -18,16 +18,17 @@ import (
 func newNetwork(c *cli) *cobra.Command {
 	show := &cobra.Command{
 		Use:   "network [COMMAND]",
-		Short: "Show nodes, groups and leaders, and how many losses are tolerated",
-		Long: `Show nodes, groups and leaders, and how many losses of nodes are tolerated now.
+		Short: "Show the network's nodes, groups, leaders and fault tolerance",
+		Long: `Show the network's nodes, groups and leaders, and how many node failures it can
+currently tolerate.
 
-One node answers, and tells the network as it sees it: a node that has lost the
-others says which it cannot reach, which groups have no majority without them,
-and how old its view is. Then the exit code is 5.
+The output is the view of the node that responds. If that node has lost contact with the
+others, it reports which nodes are unreachable, which groups have no quorum, and how old
+its view is. The exit code is then 5.
 
-The feature level says what nodes may make use of. It rises a day after all nodes run
-a version that supports more ("flowcli upgrade"), and never falls: older versions are
-refused then.`,
+The feature level determines which features nodes can use. It rises one day after all
+nodes run a version that supports a higher level (see "flowcli upgrade"), and never
+decreases. After it rises, nodes with older versions are rejected.`,
 		Example: "flowcli network\nflowcli -o json network",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -16,10 +16,12 @@ import (
 func newRates(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rates",
-		Short: "Show how fast calls are accepted and end",
-		Long: `Show how many calls are accepted and end in a second, and how many wait and run.
-The rates are means of up to ten seconds. If nobody has asked the node in that
-time, this takes a second, and they are those of that second.`,
+		Short: "Show call throughput",
+		Long: `Show how many calls are accepted and completed per second, and how many are queued and
+running.
+
+Rates are averaged over up to ten seconds. If the node has not been queried in that time,
+the command measures for one second.`,
 		Example: "flowcli network rates\nwatch flowcli network rates",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

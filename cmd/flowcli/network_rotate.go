@@ -15,12 +15,12 @@ import (
 func newRotate(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
-		Short: "Give a closed network another secret, while it runs",
-		Long: `Give a closed network another secret, while it runs. Who knows the one before, as a
-machine that was a node, can be a node no more. Tokens and passwords stay as they are.
+		Short: "Rotate the secret of a running closed network",
+		Long: `Rotate the secret of a closed network while it is running. A machine that has only the
+old secret, such as a former node, cannot join afterwards. Tokens and passwords stay valid.
 
-Certificates follow from the secret: clients of other machines need authority.pem of
-a node anew (flowcli login --authority).`,
+Certificates are derived from the secret. After a rotation, clients on other machines
+need the new authority.pem from a node (see "flowcli login --authority").`,
 		Example: "flowcli network rotate",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

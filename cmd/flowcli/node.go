@@ -17,10 +17,15 @@ func newNode(c *cli) *cobra.Command {
 			return c.listObjects(cmd.Context(), thingOf(messages.Kind_KIND_NODE), "", 1, 0)
 		},
 	}
-	return verbOf("node", "Look at nodes", `Look at the nodes of the network.
+	return verbOf("node", "Manage nodes", `Manage the nodes of the network.
 
-To take a node out of service: "flowcli node drain NAME", then stop its process by
-SIGTERM, and when it does not come back: "flowcli delete node NAME". A deleted node that
-starts again says so and ends; with an empty data directory it joins anew.`, ls, newInvite(c), newDrain(c), newUndrain(c),
+To take a node out of service:
+
+  1. Run "flowcli node drain NAME".
+  2. Stop the node's process with SIGTERM.
+  3. If the node will not return, run "flowcli delete node NAME".
+
+If a deleted node is started again, it prints an error and exits. It can rejoin with an
+empty data directory.`, ls, newInvite(c), newDrain(c), newUndrain(c),
 		calledAs("remove", newDeleteObject(c, thingOf(messages.Kind_KIND_NODE))))
 }

@@ -24,26 +24,29 @@ const drainTold = 5 * time.Second
 func newDrain(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
-		Short: "Give a node no more work, and wait until it has none",
-		Long: `Give a node no more work, and wait until it has none: its slots go to other
-nodes, and what runs there has the time of --for to end, else it runs again
-elsewhere. Other nodes lead in its place, and those that have its data vote for
-it. At the end it says whether the node may be stopped.
+		Short: "Move all work off a node and wait until it is idle",
+		Long: `Move all work off a node and wait until it is idle.
 
-Typed again with another --for, it gives running calls that time from then on.
+The node's slots move to other nodes. Running calls have the time set with --for to
+complete, and otherwise run again on another node. Leadership moves to other nodes, and
+the node's votes move to nodes that have a replica of its data. The command then reports
+whether it is safe to stop the node.
 
-With --leave other nodes get its data, too. Then it waits until the node is
-stopped, and has the network forget it.
+To change the grace period, run the command again with a different --for. The new period
+starts at that time.
 
-Interrupted, the node stays without work until "node undrain".`,
+With --leave, the node's data also moves to other nodes. The command then waits for you
+to stop the node, and removes it from the network.
+
+If you interrupt the command, the node stays drained until you run "flowcli node undrain".`,
 		Example: "flowcli node drain node2 && ssh node2 systemctl stop flow\nflowcli node drain node2 --for 10m\nflowcli node drain node2 --leave",
 		Args:    wordsBetween(1, 1),
 
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_NODE),
 	}
 	grace := &durationValue{bare: second}
-	cmd.Flags().Var(grace, "for", "how long running calls may go on there, as 60s, 10m or 2h (default 10s)")
-	leaves := cmd.Flags().Bool("leave", false, "it leaves the network for good, once it has no work and you have stopped it")
+	cmd.Flags().Var(grace, "for", "grace period for running calls, such as 60s, 10m or 2h (default 10s)")
+	leaves := cmd.Flags().Bool("leave", false, "permanently remove the node from the network after it is drained and you have stopped it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if grace.given && grace.time <= 0 {
 			return messages.Errorf(messages.Invalid, "drain", "node "+args[0], "--for %v leaves calls no time", grace.time).WithHint("--for 1s is the way to have them run elsewhere at once")
@@ -88,7 +91,7 @@ func (c *cli) drain(ctx context.Context, network *client.Client, node string, ti
 func newUndrain(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "undrain NODE",
-		Short:   "Give a node work again",
+		Short:   "Let a drained node accept work again",
 		Example: "flowcli node undrain node2",
 		Args:    wordsBetween(1, 1),
 

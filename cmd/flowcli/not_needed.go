@@ -23,7 +23,7 @@ type unusedFlags struct {
 }
 
 // withoutEffect is in the usage of flags that change nothing.
-const withoutEffect = "kept, without effect"
+const withoutEffect = "accepted, but has no effect"
 
 // unusedGlobals takes the flags that other systems of this kind need, so that
 // command lines written for them work.
@@ -66,10 +66,10 @@ func notNeededVerbs(c *cli) []*cobra.Command {
 	return []*cobra.Command{
 		newDB(c),
 		newAgent(c),
-		newServed(c, "web", "Say where the network's pages are"),
-		newServed(c, "api", "Say where the network's API is"),
+		newServed(c, "web", "Print the address of the web UI"),
+		newServed(c, "api", "Print the address of the API"),
 		newScheduler(c),
-		elsewhere("user", "Say where users are looked after", "flowcli add user, update user, ls users, delete user; flowcli add privilege"),
+		elsewhere("user", "List the commands that manage users", "flowcli add user, update user, ls users, delete user; flowcli add privilege"),
 		newWorker(c),
 	}
 }

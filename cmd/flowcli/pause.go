@@ -10,11 +10,11 @@ import (
 func newPause(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "pause",
-		Short: "Let nothing run in the whole network until it is resumed",
-		Long: `Let nothing run in the whole network until it is resumed.
+		Short: "Pause the entire network",
+		Long: `Pause the entire network until you resume it.
 
-Calls are accepted, and wait. A running call has 10 s to end; then it runs again
-when the network is resumed. Schedules make no calls, and nothing times out.`,
+New calls are accepted and queued. Running calls have 10 seconds to complete, and
+otherwise run again after the network resumes. Schedules do not fire, and nothing times out.`,
 		Example: "flowcli network pause",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -39,11 +39,11 @@ when the network is resumed. Schedules make no calls, and nothing times out.`,
 func newResume(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "resume",
-		Short: "Let a paused network go on",
-		Long: `Let a paused network go on, also one that was restored from a backup.
+		Short: "Resume a paused network",
+		Long: `Resume a paused network, including one that was restored from a backup.
 
-What waits begins to run. Of each schedule's ticks that were missed meanwhile, what
-it says of missed ones holds; what timed out meanwhile expires now.`,
+Queued calls start running. Each schedule handles its missed ticks according to its
+--missed setting. Timeouts that elapsed during the pause take effect immediately.`,
 		Example: "flowcli network resume",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

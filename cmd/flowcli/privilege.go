@@ -18,16 +18,16 @@ import (
 func newPrivilege(c *cli, verb string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "privilege [RIGHT]", Aliases: []string{"privileges"},
-		Short:   map[string]string{"add": "Give a right to a user, a role or the functions of a processor", "delete": "Take a right from a user, a role or the functions of a processor"}[verb],
+		Short:   map[string]string{"add": "Grant a permission to a user, a role or a processor's functions", "delete": "Revoke a permission from a user, a role or a processor's functions"}[verb],
 		Example: "flowcli " + verb + " privilege -u joe -n RUN_TASK --on 'billing.*'\nflowcli " + verb + " privilege -r developer -n ADD_PROCESSOR\nflowcli " + verb + " privilege -p orders -n RUN_TASK --on 'mail.*'",
 		Args:    atMostOne,
 	}
 	flags := cmd.Flags()
-	flags.String("name", "", "the right, e.g. RUN_TASK [required]")
+	flags.String("name", "", "permission, such as RUN_TASK [required]")
 	flags.String("user", "", "name of the user")
 	flags.String("role", "", "name of the role")
-	flags.String("processor", "", "name of the processor; without any privilege its functions run what its owner may run")
-	flags.String("on", "", "only on what has this name, in which * stands for any text; for a socket also the name of its processor")
+	flags.String("processor", "", "name of the processor; if it has no privileges, its functions can run whatever its owner can run")
+	flags.String("on", "", "limit the permission to objects with this name, where * matches any text; a socket also matches by its processor's name")
 	for long, short := range map[string]string{"name": "n", "user": "u", "role": "r", "processor": "p"} {
 		argv.Short(flags, long, short)
 	}

@@ -13,14 +13,14 @@ import (
 
 // newProc is the verb that starts and stops processors.
 func newProc(c *cli) *cobra.Command {
-	proc := verbOf("proc", "Run or manage processors",
-		`Run or manage processors, by name or by --id, which may also stand before the
-word that says what to do.`,
+	proc := verbOf("proc", "Manage processors",
+		`Manage processors. Select a processor by name or with --id. You can also put --id
+before the subcommand.`,
 		newControl(c, "start", "Start a processor"),
-		newControl(c, "stop", "Stop a processor; its calls wait"),
-		newControl(c, "pause", "Pause a processor; calls that run come to their end"),
+		newControl(c, "stop", "Stop a processor and leave its calls queued"),
+		newControl(c, "pause", "Pause a processor and let its running calls complete"),
 		newControl(c, "resume", "Resume a paused processor"),
-		newControl(c, "restart", "Restart a processor; its branch is read again"),
+		newControl(c, "restart", "Restart a processor with the latest commit on its branch"),
 		newProcMove(c),
 		newProcRemove(c))
 	proc.PersistentFlags().String("id", "", "ID of the processor")
@@ -55,12 +55,14 @@ func newControl(c *cli, action, short string) *cobra.Command {
 const anywhere = "any"
 
 func newProcMove(c *cli) *cobra.Command {
-	cmd := processorCommand(c, "move", "Let a processor run on one node first, or with --to any wherever there is room")
-	cmd.Long = `Let a processor run on one node first, and on others when that one is full or away.
-A processor that is pinned with --hostname is pinned to the new node. With --to any
-it runs wherever there is room.`
+	cmd := processorCommand(c, "move", "Set or clear a processor's preferred node")
+	cmd.Long = `Set a processor's preferred node. The processor runs on other nodes when that node is
+full or unavailable.
+
+If the processor is pinned with --hostname, it is pinned to the new node instead. With
+--to any, it runs on any node that has capacity.`
 	cmd.Example = "flowcli proc move proc1 --to node2\nflowcli proc move proc1 --to any"
-	to := cmd.Flags().String("to", "", "name of the node")
+	to := cmd.Flags().String("to", "", "name of the target node, or any")
 	c.register(cmd, "to", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return c.completeNames(messages.Kind_KIND_NODE)(cmd, nil, typed)
 	})
@@ -137,7 +139,7 @@ func (c *cli) tellUnmoved(ctx context.Context, net *client.Client, o *messages.O
 
 func newProcRemove(c *cli) *cobra.Command {
 	cmd := processorCommand(c, "remove", "Remove a processor")
-	force := cmd.Flags().Bool("force", false, "also when it holds calls, which are cancelled")
+	force := cmd.Flags().Bool("force", false, "remove the processor even if it has pending calls; the calls are cancelled")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)
 		if err != nil {

@@ -17,14 +17,14 @@ import (
 // lookNowLimit is how long a list of processors waits for what the nodes say of them.
 const lookNowLimit = 3 * time.Second
 
-const lsProcessorsLong = `List processors, or show one. The last columns say who has the CPUs, and who waits:
+const lsProcessorsLong = `List processors, or show one. The last columns show current activity:
 
-Now      CPUs that it has, of those that it takes when as many calls run as may
-Waiting  calls that wait, for how long the oldest has, and what for
-Workers  its processes by what they do; "flowcli ls slots --help" explains the words
+  Now      CPUs in use, out of the number needed at full concurrency
+  Waiting  number of queued calls, the age of the oldest, and why they are waiting
+  Workers  worker processes by state (see "flowcli ls slots --help")
 
-None there means that it is not known, and 0 that there is none. "flowcli explain
-processor NAME" says more of one, and what helps.`
+In these columns, None means that the value is unknown, and 0 means zero. For details and
+suggested fixes, run "flowcli explain processor NAME".`
 
 // processorsNow is who has the CPUs, and who waits. What nobody told is not there, which is
 // not the same as none.

@@ -16,17 +16,23 @@ import (
 func newPublish(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "publish [QUEUE]",
-		Short: "Send data to the sockets of a queue",
-		Long: `Send data to the sockets of a queue that take its routing key: to all of them,
-or to none. Each gets a call of its own; what is printed is their tracking, the
-ID of the publish, whose result names the calls.
+		Short: "Publish a message to a queue",
+		Long: `Publish a message to the sockets of a queue that match its routing key.
 
-A fanout queue sends to all its sockets. A direct queue sends to those whose
-binding is the routing key; the binding of a socket that has none is its name,
-and a queue of one socket needs no key. A topic queue sends to those whose
-binding matches the key: * stands for one word, # for any number of them.
+Delivery is atomic: either every matching socket receives its own call, or none does. The
+command prints the ID of the publish, which is also the tracking ID of those calls. The
+result of the publish lists the calls.
 
-The data is read as by task run.`,
+Routing depends on the queue's type:
+
+  fanout  sends to all sockets
+  direct  sends to sockets whose binding equals the key
+  topic   sends to sockets whose binding pattern matches the key
+
+A socket's binding defaults to its name. A direct queue with only one socket needs no key.
+In a pattern, * matches one word and # matches any number of words.
+
+The data has the same format as for "flowcli task run".`,
 		Example: `flowcli publish -q pyfi.events -k eu.orders.new -d '{"message": "order 7"}'
 flowcli publish pyfi.everybody -d "some data"
 echo "some data" | flowcli publish -q pyfi.queue1 -k pyfi.processors.sample.do_this --wait-for-room`,
@@ -37,12 +43,12 @@ echo "some data" | flowcli publish -q pyfi.queue1 -k pyfi.processors.sample.do_t
 	timeout := &durationValue{bare: second}
 	flags := cmd.Flags()
 	flags.StringVar(&request.Queue, "queue", "", "name or ID of the queue [required]")
-	flags.StringVar(&request.RoutingKey, "key", "", "routing key: words separated by dots")
-	data := flags.String("data", "", "arguments: JSON, a Python literal or text (default stdin)")
-	flags.StringVar(&request.Id, "id", "", "key of the publish: the same key sent again is the same publish")
-	flags.Int32Var(&request.Priority, "priority", 0, "higher runs first")
-	flags.BoolVar(&request.WaitFull, "wait-for-room", false, "while a mailbox is full wait, rather than be refused")
-	flags.Var(timeout, "timeout", "how long to wait for room; a bare number is seconds (default as long as it takes)")
+	flags.StringVar(&request.RoutingKey, "key", "", "routing key, as words separated by dots")
+	data := flags.String("data", "", "arguments, as JSON, a Python literal or text (default stdin)")
+	flags.StringVar(&request.Id, "id", "", "idempotency key; sending the same key again does not publish again")
+	flags.Int32Var(&request.Priority, "priority", 0, "call priority; higher values run first")
+	flags.BoolVar(&request.WaitFull, "wait-for-room", false, "if a mailbox is full, wait instead of failing")
+	flags.Var(timeout, "timeout", "how long to wait for space in a full mailbox, in seconds or with a unit (default no timeout)")
 	for long, short := range map[string]string{"queue": "q", "key": "k", "data": "d", "id": "i"} {
 		argv.Short(flags, long, short)
 	}

@@ -17,20 +17,23 @@ import (
 func newAddRepository(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "repository PATTERN", Aliases: []string{"repositories"},
-		Short: "Allow or deny git repositories, and name their credentials",
-		Long: `Allow or deny the git repositories whose address fits a pattern, in which * stands
-for any text. What is denied is refused however its address is written. Once any are
-allowed, all others are refused. The longest pattern that allows a repository names
-its credentials. A pattern that is on the list already is replaced.`,
+		Short: "Allow or deny git repositories, and set their credentials",
+		Long: `Allow or deny the git repositories whose URL matches a pattern. In a pattern, * matches
+any text.
+
+A denied repository is rejected regardless of how its URL is written. Once you allow any
+repository, all repositories that are not allowed are rejected. If several patterns allow
+a repository, the longest one determines its credentials. Adding an existing pattern
+replaces it.`,
 		Example: `flowcli add repository 'https://git.example/team/*' --secret git-token
 flowcli add repository 'git.example/team/payroll' --deny
 flowcli add repository 'git@git.example:team/*' --secret deploy-key --host-key "$(ssh-keyscan git.example)"`,
 		Args: onePattern,
 	}
 	r := &messages.Repository{}
-	cmd.Flags().BoolVar(&r.Deny, "deny", false, "refuse them, whatever allows them")
-	cmd.Flags().StringVar(&r.Secret, "secret", "", "`name` of the secret that they are read with: NAME:TOKEN or a token for https, a private key for ssh")
-	cmd.Flags().StringVar(&r.HostKey, "host-key", "", "with a private key: the host's public `keys`, as ssh-keyscan prints them")
+	cmd.Flags().BoolVar(&r.Deny, "deny", false, "deny matching repositories, even if another pattern allows them")
+	cmd.Flags().StringVar(&r.Secret, "secret", "", "name of the secret with the credentials: NAME:TOKEN or a token for https, or a private key for ssh")
+	cmd.Flags().StringVar(&r.HostKey, "host-key", "", "the host's public keys in ssh-keyscan format, for use with a private key")
 	_ = cmd.RegisterFlagCompletionFunc("secret", c.completeNames(messages.Kind_KIND_SECRET)) // the flag is there
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if r.Pattern, err = patternOf(args[0]); err != nil {
@@ -46,7 +49,7 @@ flowcli add repository 'git@git.example:team/*' --secret deploy-key --host-key "
 func newDeleteRepository(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use: "repository PATTERN", Aliases: []string{"repositories"},
-		Short: "Take a pattern off the list of git repositories", Example: "flowcli delete repository 'https://git.example/team/*'", Args: onePattern,
+		Short: "Remove a pattern from the list of allowed and denied repositories", Example: "flowcli delete repository 'https://git.example/team/*'", Args: onePattern,
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) (patterns []string, _ cobra.ShellCompDirective) {
 			o, _ := c.theNetwork(cmd.Context(), c.connectToLook) // then there is nothing to offer
 			for _, r := range o.GetNetwork().GetRepositories() {
@@ -72,7 +75,7 @@ func newDeleteRepository(c *cli) *cobra.Command {
 func newLsRepositories(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use: "repositories", Aliases: []string{"repository"},
-		Short: "List where code may come from, and where not", Example: "flowcli ls repositories", Args: noArguments,
+		Short: "List allowed and denied git repositories", Example: "flowcli ls repositories", Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o, err := c.theNetwork(cmd.Context(), c.connectToLook)
 			if err != nil {

@@ -11,9 +11,11 @@ import (
 // newRerun is `workflow rerun`, for a call that failed, too.
 func newRerun(c *cli) *cobra.Command {
 	cmd := newWorkflowRerun(c)
-	cmd.Short = "Run a workflow from where it failed, or a failed call, again, and print the ID of the new one"
-	cmd.Long = `Run what has failed again, and print the ID of the new call: a workflow from where it
-failed, or from the part that --from names; a call with the arguments that it had.`
+	cmd.Short = "Rerun a failed workflow or call"
+	cmd.Long = `Rerun a failed workflow or call, and print the ID of the new call.
+
+A workflow restarts from the part that failed, or from the part set with --from. A call
+runs again with its original arguments.`
 	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait"
 	workflow := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

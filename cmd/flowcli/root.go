@@ -24,16 +24,16 @@ const flowcli = "flowcli"
 func newRoot(c *cli) *cobra.Command {
 	root := &cobra.Command{
 		Use:   cmp.Or(c.called, flowcli),
-		Short: "Build and use a flow network",
-		Long: `Build and use a flow network: add objects, run tasks, look at calls.
+		Short: "Deploy and run functions on a flow network",
+		Long: `Deploy functions to a flow network (cluster), run them and inspect their calls.
 
-The network is found at --api, else at FLOW_API (one address or several, parted
-by commas), else through the nodes that run on this machine. A result goes to
-stdout, everything else to stderr.
+flowcli connects to the address in --api, or else in FLOW_API. Both accept a
+comma-separated list. If neither is set, flowcli uses the nodes on this machine. Results
+are written to stdout, and all other output to stderr.
 
-The short forms of the global flags stand before the verb, since verbs use the
-same letters for their own flags; -o works behind it too. Long flags may be
-written with dashes or underscores.`,
+Put the short forms of global flags before the command, because commands use the same
+letters for their own flags. -o also works after the command. Long flags accept either
+dashes or underscores.`,
 		Example: `flowcli spawn -g https://example.org/me/processors -m my.module
 flowcli run my.module.do_this "some data"
 flowcli -o json ls calls`,
@@ -46,10 +46,10 @@ flowcli -o json ls calls`,
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeHelp(c, cmd) })
 	root.AddGroup(
-		&cobra.Group{ID: groupRun, Title: "Running tasks"},
-		&cobra.Group{ID: groupObjects, Title: "Objects"},
-		&cobra.Group{ID: groupNetwork, Title: "The network"},
-		&cobra.Group{ID: groupOther, Title: "Other"},
+		&cobra.Group{ID: groupRun, Title: "Task commands"},
+		&cobra.Group{ID: groupObjects, Title: "Object commands"},
+		&cobra.Group{ID: groupNetwork, Title: "Network commands"},
+		&cobra.Group{ID: groupOther, Title: "Other commands"},
 	)
 	root.SetHelpCommand(newHelp(c, root))
 	globalFlags(c, root)
@@ -91,13 +91,13 @@ func grouped(id string, commands ...*cobra.Command) []*cobra.Command {
 
 func globalFlags(c *cli, root *cobra.Command) {
 	flags := root.PersistentFlags()
-	flags.StringVar(&c.api, "api", "", "address of a node's API, or several parted by commas (default FLOW_API, else the nodes on this machine)")
-	flags.StringVar(&c.asUser, "user", "", "owner of what is made (default the operating system's user)")
-	flags.Var(outputFlag{c}, "output", "write json, yaml, tables wider than the terminal, or all rows of a list: jsonl, csv (default tables and plain text)")
-	flags.BoolFunc("csv", "the same as --output csv", func(string) error { return outputFlag{c}.Set(asCSV) })
-	flags.BoolVar(&c.debug, "debug", false, "tell more on stderr")
-	flags.BoolVar(&c.noColor, "no-color", false, "no colours, as with NO_COLOR")
-	flags.Bool("help", false, "help for a command")
+	flags.StringVar(&c.api, "api", "", "comma-separated API addresses of nodes (default FLOW_API, or the nodes on this machine)")
+	flags.StringVar(&c.asUser, "user", "", "owner of new objects (default the operating system user)")
+	flags.Var(outputFlag{c}, "output", "output format; wide does not fit tables to the terminal, and jsonl and csv include all rows of a list (default tables and plain text)")
+	flags.BoolFunc("csv", "alias for --output csv", func(string) error { return outputFlag{c}.Set(asCSV) })
+	flags.BoolVar(&c.debug, "debug", false, "print debug information to stderr")
+	flags.BoolVar(&c.noColor, "no-color", false, "disable colored output, like NO_COLOR")
+	flags.Bool("help", false, "show help for a command")
 	argv.Short(flags, "api", "a")
 	argv.Short(flags, "user", "u")
 	argv.Short(flags, "output", "o")

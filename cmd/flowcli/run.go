@@ -20,19 +20,20 @@ func newRun(c *cli) *cobra.Command {
 	f, lines := &callFlags{}, &lineFlags{}
 	cmd := &cobra.Command{
 		Use:   "run SOCKET [ARG…]",
-		Short: "Run a task with one value for each argument",
-		Long: `Run a task with one value for each argument, and print its result.
+		Short: "Run a task with arguments from the command line",
+		Long: `Run a task with arguments from the command line, and print its result.
 
-Each ARG is JSON, else a Python literal, else text, and is one value: a list
-stays a list. What the function's parameter is annotated with decides first: for
-str it is text as typed, 01234 too. NAME=VALUE gives a named argument; to send such a text as a value,
-quote it: '"a=b"'.
+Each ARG is one value, so a list is passed as a single argument. It is parsed as JSON, then
+as a Python literal, and is otherwise passed as text. The parameter's type annotation takes
+precedence: a str parameter receives the text exactly as typed, even 01234.
 
-With --json-lines there is a call for each line of stdin: the line's value comes
-first, the ARGs behind it (see flowcli task run --help).
+Use NAME=VALUE for a named argument. To pass text of that form as a value, quote it: '"a=b"'.
 
-Where no node answers, it gives up after a second; with --timeout it waits for one
-that is starting.`,
+With --json-lines, each line of stdin creates one call. The line's value is the first
+argument, followed by the ARGs (see "flowcli task run --help").
+
+If no node responds, the command fails after one second. With --timeout, it waits for a
+node that is still starting.`,
 		Example: `flowcli run pyfi.processors.sample.do_this "some data"
 flowcli run pyfi.processors.sample.add_two one=2 two=3
 flowcli run pyfi.processors.sample.emit_one '[1, 2, 3]'

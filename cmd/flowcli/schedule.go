@@ -17,12 +17,14 @@ import (
 
 // newSchedule is the verb that pauses schedules and lets them go on.
 func newSchedule(c *cli) *cobra.Command {
-	cmd := verbOf("schedule", "Pause schedules, let them go on, or try a cron line",
-		`Pause the schedule of a socket, or let it go on. Ticks of the time in which it was
-paused are not made up for. "add socket" and "update socket" set schedules, "ls
-schedules" shows them.`,
-		newSchedulePause(c, "pause", "Pause the schedule of a socket", true),
-		newSchedulePause(c, "resume", "Let a paused schedule go on", false),
+	cmd := verbOf("schedule", "Pause, resume or preview schedules",
+		`Pause, resume or preview schedules. Ticks that are missed while a schedule is paused
+are skipped.
+
+To set a schedule, use "flowcli add socket" or "flowcli update socket". To list schedules,
+use "flowcli ls schedules".`,
+		newSchedulePause(c, "pause", "Pause a socket's schedule", true),
+		newSchedulePause(c, "resume", "Resume a paused schedule", false),
 		newSchedulePreview(c))
 	argv.Guess(cmd, "did you mean flowcli ls schedules?", "ls", "list", "show")
 	argv.Guess(cmd, `a socket gets one with: flowcli update socket NAME --scheduled --cron "30 2 * * *"`, "add", "create", "set", "update")
@@ -94,13 +96,13 @@ func newLsSchedules(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "schedules [SOCKET]",
 		Aliases:           []string{"schedule"},
-		Short:             "List schedules: what they are, their last and next ticks",
+		Short:             "List schedules with their last and next ticks",
 		Example:           "flowcli ls schedules\nflowcli ls schedules pyfi.processors.sample.do_this --next 5",
 		Args:              atMostOne,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SOCKET),
 	}
 	nameFlags(cmd, "socket")
-	next := cmd.Flags().Int("next", 1, "how many of the next ticks to show, at most 100")
+	next := cmd.Flags().Int("next", 1, "number of upcoming ticks to show, up to 100")
 	argv.Short(cmd.Flags(), "next", "x")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		socket := ""

@@ -16,10 +16,10 @@ import (
 func newSchedulePreview(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "preview CRON",
-		Short:   "Show the next five ticks of a cron line; nothing is changed",
+		Short:   "Preview the next five ticks of a cron expression",
 		Example: `flowcli schedule preview "30 6 * * 1-5" --timezone Europe/Berlin`,
 	}
-	zone := cmd.Flags().String("timezone", "", "in which the line is read, as Europe/Berlin; default: UTC")
+	zone := cmd.Flags().String("timezone", "", "time zone of the expression, such as Europe/Berlin (default UTC)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "it takes one cron line, and got %s", counted(int64(len(args)), "word")).

@@ -13,7 +13,7 @@ var strategies = []string{"BALANCED", "EFFICIENT"}
 
 var schedulerFields = []field{
 	{path: "scheduler.strategy", long: "strategy", short: "s", form: asChoice, choices: strategies,
-		usage: "BALANCED spreads slots over its nodes, EFFICIENT fills one node after the other (default BALANCED)"},
+		usage: "BALANCED spreads slots across the scheduler's nodes, and EFFICIENT fills one node at a time (default BALANCED)"},
 }
 
 var schedulerColumns = standard(
@@ -24,7 +24,7 @@ var schedulerColumns = standard(
 // newScheduler has the commands for schedulers in pyfi's order of words.
 func newScheduler(c *cli) *cobra.Command {
 	t := thingOf(messages.Kind_KIND_SCHEDULER)
-	cmd := listing(c, t, "Manage schedulers: named parts of the network")
+	cmd := listing(c, t, "Manage schedulers (named groups of nodes)")
 	cmd.AddCommand(calledAs("add", newAddObject(c, t)), calledAs("update", newUpdateObject(c, t)), calledAs("delete", newDeleteObject(c, t)))
 	otherWords(c, cmd, "the nodes spread the work themselves; flowcli ls schedules shows what runs at set times")
 	return cmd

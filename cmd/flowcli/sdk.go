@@ -13,12 +13,15 @@ import (
 
 // newSDK is the verb that hands out what programs in other languages call the network with.
 func newSDK(c *cli) *cobra.Command {
-	sdk := &cobra.Command{Use: "sdk", Short: "Write the Python package that calls functions and runs workflows", Args: noArguments}
+	sdk := &cobra.Command{Use: "sdk", Short: "Export the Python SDK for calling functions and running workflows", Args: noArguments}
 	sdk.AddCommand(&cobra.Command{
 		Use:   "python [DIRECTORY]",
-		Short: "Write the package elasticcode as a file for pip, and say how to install it",
-		Long: `Write the package elasticcode of this release as a file for pip, into a directory or the
-current one, and print its path. It needs Python 3.9 or later and nothing else, so that pip asks no index.`,
+		Short: "Export the elasticcode Python package for installation with pip",
+		Long: `Write this release's elasticcode Python package to a file that pip can install, and
+print the file's path. DIRECTORY defaults to the current directory.
+
+The package requires Python 3.9 or later. It has no dependencies, so pip does not need a
+package index.`,
 		Example: "flowcli sdk python\npip install --no-index \"$(flowcli sdk python /tmp)\"",
 		Args:    atMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -13,8 +13,8 @@ import (
 const valueOfSecret = "secret.value"
 
 var secretFields = []field{
-	{path: valueOfSecret, long: "file", short: "f", form: asSecretFile, usage: "file with the value (default: standard input; at a terminal it is asked for)"},
-	{path: "secret.description", long: "description", usage: "what it is for"},
+	{path: valueOfSecret, long: "file", short: "f", form: asSecretFile, usage: "file that contains the value (default stdin, or a prompt in a terminal)"},
+	{path: "secret.description", long: "description", usage: "free-form description"},
 }
 
 var secretColumns = standard(
@@ -35,9 +35,10 @@ func noValue(cmd *cobra.Command, args []string) error {
 func newAddSecret(c *cli, t thing) *cobra.Command {
 	cmd := addCommand(c, t)
 	cmd.Args = noValue
-	cmd.Long = `Add a secret: a value that functions find in their environment, and that nobody is
-shown. It is kept encrypted. A processor gets it with --secret NAME, or with
---secret VARIABLE=NAME.`
+	cmd.Long = `Add a secret, which functions can read from their environment. The value is stored
+encrypted and is never displayed.
+
+To pass the secret to a processor, set --secret NAME or --secret VARIABLE=NAME on the processor.`
 	cmd.Example = "flowcli add secret DB_URL\nflowcli add secret DB_URL < url.txt\nflowcli update processor proc1 --secret DB_URL"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		object, err := newObject(cmd, args, t)
@@ -61,8 +62,8 @@ shown. It is kept encrypted. A processor gets it with --secret NAME, or with
 func newUpdateSecret(c *cli, t thing) *cobra.Command {
 	cmd := newUpdateObject(c, t)
 	cmd.Args = noValue
-	cmd.Long = `Give a secret another value. Workers of the processors that have it are replaced as
-soon as they have nothing to do.`
+	cmd.Long = `Change the value of a secret. Workers of the processors that use it are replaced as
+soon as they are idle.`
 	cmd.Example = "flowcli update secret DB_URL\nflowcli update secret DB_URL < url.txt"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)

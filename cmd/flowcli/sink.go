@@ -12,10 +12,10 @@ import (
 )
 
 var sinkFields = []field{
-	{path: "sink.to", long: "to", short: "t", required: true, usage: "address without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX or s3://KEY@HOST/BUCKET"},
-	{path: "sink.sockets", long: "sockets", short: "s", form: asWords, usage: "names of the sockets whose ended calls it gets, parted by commas; * stands for any text (default all)"},
-	{path: "sink.secret", long: "secret", usage: "name of the secret that is its password: flowcli add secret"},
-	{path: "sink.description", long: "description", short: "d", usage: "what it is for"},
+	{path: "sink.to", long: "to", short: "t", required: true, usage: "destination, without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX or s3://KEY@HOST/BUCKET"},
+	{path: "sink.sockets", long: "sockets", short: "s", form: asWords, usage: "comma-separated sockets whose completed calls are exported, where * matches any text (default all)"},
+	{path: "sink.secret", long: "secret", usage: `name of the secret that contains the password (see "flowcli add secret")`},
+	{path: "sink.description", long: "description", short: "d", usage: "free-form description"},
 }
 
 var sinkColumns = standard(
@@ -38,9 +38,9 @@ func sinkSockets(o *messages.Object) string {
 func newExplainSink(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sink [NAME]",
-		Short: "Say how far a sink is behind, and why",
-		Long: `Say how far a sink is behind with the ended calls of each socket, since when,
-and why it takes nothing.`,
+		Short: "Explain a sink's backlog",
+		Long: `Show a sink's backlog of completed calls for each socket, how old the backlog is, and
+why the sink is not accepting calls.`,
 		Example:           "flowcli explain sink people",
 		Args:              atMostOne,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SINK),

@@ -30,22 +30,24 @@ type forDev struct {
 func spawnCommand(c *cli, dev forDev) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spawn",
-		Short: "Make a queue, a processor and sockets of a module, and wait until they can run",
-		Long: `Make a queue, a processor, and for each public function of its module a socket
-MODULE.FUNCTION; wait until they can run, and print the sockets. What happens
-meanwhile is told on stderr. Of a repository on this machine that has only one module,
-that is taken.
+		Short: "Deploy a module and create a socket for each function",
+		Long: `Deploy a module from a git repository.
 
-A second spawn updates, and needs no more than the processor's name: the branch is
-read again, flags that are given change the processor, new functions get sockets. What ran before runs on until the new
-code has been built and a worker has started with it. Sockets whose function is
-no longer in the module refuse the update; --prune deletes them.
+spawn creates a queue, a processor, and a socket named MODULE.FUNCTION for each public
+function. It waits until they are ready, then prints the sockets. Progress is written to
+stderr. If a local repository has only one module, you can omit --module.
 
-What stands beside a function, @task(retries=3, retry_delay="60s"), is read from the
-text and set at its socket, unless somebody has set it there by hand.
+To update a processor, run spawn again. Only the processor's name is required. The branch
+is fetched again, any flags that you pass are applied, and new functions get sockets. The
+old code keeps running until the new code is built and a worker has started with it. If a
+socket's function was removed from the module, the update fails. Use --prune to delete
+such sockets.
 
-Two repositories may have a module of the same name: with --prefix two, the sockets
-of the second are two.MODULE.FUNCTION, and its processor is two.MODULE.`,
+Settings in the source code, such as @task(retries=3, retry_delay="60s"), are applied to
+the function's socket. Settings that were made manually on the socket take precedence.
+
+Use --prefix if two repositories have a module with the same name. With --prefix two, the
+sockets are named two.MODULE.FUNCTION and the processor is named two.MODULE.`,
 		Example: `flowcli spawn -g https://example.org/me/processors -m pyfi.processors.sample
 flowcli spawn -g .
 flowcli spawn -g file:///srv/processors -m my.module -n proc1 -c 4 -br develop --queue my.queue
@@ -55,17 +57,17 @@ flowcli spawn -n proc1`,
 	}
 	fields := relaxed(fieldsOf(thingOf(messages.Kind_KIND_PROCESSOR), onAdd))
 	flags := cmd.Flags()
-	flags.String("name", "", "name of the processor (default the module's)")
-	flags.String("queue", "", "name of the queue (default the processor's)")
+	flags.String("name", "", "name of the processor (default the module's name)")
+	flags.String("queue", "", "name of the queue (default the processor's name)")
 	argv.Short(flags, "name", "n")
 	argv.Short(flags, "queue", "q")
 	define(flags, without(fields, "requested-status", "builtin-echo"))
 	slotFlags(flags)
 	timeout := &durationValue{bare: second}
-	flags.Var(timeout, "timeout", "how long to wait until it can run; a bare number is seconds (default as long as it takes)")
-	flags.String("prefix", "", "put in front of the names of sockets, processor and queue, with a dot")
-	noWait := flags.Bool("no-wait", false, "do not wait until it can run")
-	prune := flags.Bool("prune", false, "delete the sockets whose function is no longer in the module, if they hold no calls")
+	flags.Var(timeout, "timeout", "how long to wait until the processor is ready, in seconds or with a unit (default no timeout)")
+	flags.String("prefix", "", "prefix for the socket, processor and queue names, joined with a dot")
+	noWait := flags.Bool("no-wait", false, "do not wait until the processor is ready")
+	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls")
 	c.completeFields(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		s, err := c.newSpawning(cmd, fields)

@@ -26,20 +26,19 @@ const (
 func newSQL(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sql [STATEMENT]",
-		Short: "Ask in SQL: calls, events, dead letters and objects are tables",
-		Long: `Ask in SQL: calls, events, dead letters and objects are tables, which can only
-be read. The language is SQLite's. Without a statement, those on stdin are run,
-each up to its semicolon.
+		Short: "Query calls, events, dead letters and objects with SQL",
+		Long: `Query calls, events, dead letters and objects as read-only tables, in the SQLite dialect.
+If STATEMENT is omitted, semicolon-separated statements are read from stdin.
 
-You see what you see elsewhere. A statement reads at most 100,000 calls: one
-that needs more is refused, and told how to ask for less.`,
+Queries return only the data that you have permission to see. A statement can read up to
+100,000 calls. If it needs more, it fails with a hint on how to narrow it.`,
 		Example: `flowcli sql "select state, count(*) from call group by state"
 flowcli sql --tables
 flowcli sql --tables call
 flowcli --csv sql "select * from dead where died > datetime('now', '-1 day')" > dead.csv`,
 		Args: cobra.ArbitraryArgs,
 	}
-	tables := cmd.Flags().Bool("tables", false, "show the tables, or the columns of those that are named")
+	tables := cmd.Flags().Bool("tables", false, "list the tables, or the columns of the named tables")
 	rows := cmd.Flags().Int32("rows", 0, fmt.Sprintf("maximum number of rows, up to %d (default %d in a table; other formats return every row, or fail)", mostSQLRows, usualSQLRows))
 	argv.Short(cmd.Flags(), "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, words []string) error {

@@ -24,7 +24,7 @@ type suggestion struct{ word, about string }
 // names may stand at the cursor too; then there is a suggestion in each.
 func newSuggest(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use: "__suggest", Short: "Answer a shell's completion script", Hidden: true, DisableFlagParsing: true,
+		Use: "__suggest", Short: "Return suggestions to a shell completion script", Hidden: true, DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "only completion scripts call it").WithHint("flowcli completion --help")

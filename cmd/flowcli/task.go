@@ -17,8 +17,8 @@ import (
 
 // newTask is the verb that runs tasks and tells of their calls.
 func newTask(c *cli) *cobra.Command {
-	cmd := verbOf("task", "Run a task, get results",
-		"Run a task through its socket, get the result of a call, show or cancel a call.",
+	cmd := verbOf("task", "Run tasks and manage their calls",
+		"Run tasks through their sockets, and inspect or cancel their calls.",
 		newTaskRun(c), newTaskResult(c), newTaskShow(c), newTaskLogs(c), newTaskCancel(c), newTaskCode(c))
 	argv.Guess(cmd, "flowcli ls calls lists calls, flowcli ls tasks the functions", "ls", "list")
 	argv.Guess(cmd, "did you mean flowcli task cancel?", "stop", "kill", "abort")
@@ -32,17 +32,20 @@ func newTaskRun(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run a task and print its result",
-		Long: `Run a task and print its result: a string as it is, all else as JSON.
+		Long: `Run a task and print its result. A string is printed as is, and any other value as JSON.
 
-The data is JSON, else a Python literal, else it is taken as a string. A list is
-spread over the function's positional arguments, an object over its named ones,
-anything else is the one argument; to send a list or an object as one argument,
-put it in a list. Without --data the data comes from stdin, unless that is a
-terminal or empty: then there are no arguments.
+The data is parsed as JSON, then as a Python literal, and is otherwise passed as a string.
+A list supplies the function's positional arguments, and an object supplies its named
+arguments. Any other value is passed as the only argument. To pass a list or an object as
+one argument, wrap it in a list.
 
-With --json-lines each line of stdin is the data of a call. Each gives a line: its
-result as JSON, or {"error": {"type": …, "message": …, "call": …}}. Input may be
-endless. With --id KEY the same command again runs no line twice.`,
+Without --data, the data is read from stdin. If stdin is a terminal or is empty, the
+function is called without arguments.
+
+With --json-lines, each line of stdin is the data for one call, and the input can be an
+endless stream. Each call prints one line, which is either its result as JSON or
+{"error": {"type": …, "message": …, "call": …}}. With --id KEY, repeating the command does
+not run any line twice.`,
 		Example: `flowcli task run --socket pyfi.processors.sample.do_this --data "['some data']"
 flowcli task run -s pyfi.processors.sample.add_two -d '{"one": 2, "two": 3}'
 echo "HI THERE!" | flowcli task run -s pyfi.processors.sample.do_something
@@ -62,8 +65,8 @@ flowcli task run -s pyfi.processors.sample.add_two --json-lines --concurrency 8 
 		},
 	}
 	socket := cmd.Flags().String("socket", "", "name or ID of the socket [required]")
-	data := cmd.Flags().String("data", "", "arguments: JSON, a Python literal or text (default stdin)")
-	arguments := cmd.Flags().StringArray("argument", nil, "NAME=DATA: one argument for the socket's gate, where it waits for the others")
+	data := cmd.Flags().String("data", "", "arguments, as JSON, a Python literal or text (default stdin)")
+	arguments := cmd.Flags().StringArray("argument", nil, "send one argument, as NAME=DATA, to the socket's gate, where it waits for the other arguments")
 	argv.Short(cmd.Flags(), "socket", "s")
 	argv.Short(cmd.Flags(), "data", "d")
 	f.define(cmd)
@@ -140,11 +143,11 @@ func (c *cli) data(cmd *cobra.Command, flag string) (*string, error) {
 func newTaskResult(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "result ID",
-		Short:   "Wait for a call's end and print its result",
+		Short:   "Wait for a call to complete and print its result",
 		Example: "flowcli task result 0193a1b2-c3d4-7001-8f00-0123456789ab --timeout 30s",
 	}
 	timeout := &durationValue{bare: second}
-	cmd.Flags().Var(timeout, "timeout", "how long to wait for the result; a bare number is seconds (default as long as it takes)")
+	cmd.Flags().Var(timeout, "timeout", "how long to wait for the result, in seconds or with a unit (default no timeout)")
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
 		net, err := c.connect()
 		if err != nil {
@@ -169,7 +172,7 @@ func (c *cli) printResult(ctx context.Context, net *client.Client, id string, li
 func newTaskShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show ID",
-		Short:   "Show a call: arguments, events, result, log",
+		Short:   "Show a call's arguments, events, result and log",
 		Example: "flowcli task show 0193a1b2-c3d4-7001-8f00-0123456789ab",
 	}
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {

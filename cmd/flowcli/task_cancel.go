@@ -14,15 +14,15 @@ import (
 func newTaskCancel(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel [ID]",
-		Short: "Cancel a call that has not ended, and print the state that it reached",
-		Long: `Cancel a call that has not ended, and print the state that it reached; or cancel
-all calls that a filter chooses, and print the ID of each.`,
+		Short: "Cancel calls that have not completed",
+		Long: `Cancel a call that has not completed, and print its resulting state. With filters,
+cancel all matching calls and print their IDs.`,
 		Example: `flowcli task cancel 0193a1b2-c3d4-7001-8f00-0123456789ab --reason "not needed"
 flowcli task cancel -s pyfi.processors.sample.do_this --state queued --yes
 flowcli task cancel --text "order 17" --since 1h`,
 	}
-	reason := cmd.Flags().String("reason", "", "why, for the call's history")
-	yes := cmd.Flags().Bool("yes", false, "do not ask before many are cancelled")
+	reason := cmd.Flags().String("reason", "", "reason to record in the call's history")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt when cancelling several calls")
 	c.takesCalls(cmd, func(cmd *cobra.Command, id string) error {
 		net, err := c.connect()
 		if err != nil {

@@ -16,19 +16,22 @@ import (
 func newTaskCode(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "code TASK",
-		Short: "Put other code in the place of a task's function, or show what runs",
-		Long: `Put a text in the place of the function that a task is in the repository, or with
---remove let the repository's run again. Without either, print the text that runs.
+		Short: "Show or override a task's source code",
+		Long: `Override a task's function with new source code. Use --remove to restore the function
+from the repository. With neither new code nor --remove, print the code that is running.
 
-The text is one function of the task's name, in the module's language, and finds
-what the module defines. With --mixin it becomes a new function of the module, and a new task,
-PROCESSOR.FUNCTION, which needs a socket to be called. As with an update, what runs
-goes on until the new code is known to start, and calls that run end on the old.
-That is waited for, if the processor is to run: calls made after it get the new code.
+The code must be one function with the task's name, in the module's language. It can use
+anything that the module defines. With --mixin, the code is added to the module as a new
+function. This creates the task PROCESSOR.FUNCTION, which needs a socket before you can
+call it.
 
-All else stays as it is: the text is put on the commit that runs, whatever the branch
-has got since, also beside an update that does not start. "flowcli proc restart" reads
-the branch again, and keeps the text.`,
+As with any update, the old code keeps running until the new code has started
+successfully, and running calls complete on the old code. If the processor is set to run,
+the command waits for the switch, so later calls use the new code.
+
+The override applies to the commit that is running, even if the branch has newer commits
+or an update has failed to start. "flowcli proc restart" fetches the branch again and
+keeps the override.`,
 		Example: `flowcli task code proc1.do_this
 flowcli task code proc1.do_this -f fixed.py
 flowcli task code proc1.do_this -d "def do_this(message): return message"
@@ -39,14 +42,14 @@ flowcli task code proc1.do_this --remove`,
 	}
 	nameFlags(cmd, "task")
 	file := &fileValue{}
-	cmd.Flags().Var(file, "file", "file with the function's text")
-	text := cmd.Flags().String("data", "", "the function's text")
-	remove := cmd.Flags().Bool("remove", false, "let the repository's function run again")
-	mixin := cmd.Flags().Bool("mixin", false, "the module has no such function: mix it in as a new one")
+	cmd.Flags().Var(file, "file", "file that contains the function's source code")
+	text := cmd.Flags().String("data", "", "source code of the function")
+	remove := cmd.Flags().Bool("remove", false, "remove the override and restore the function from the repository")
+	mixin := cmd.Flags().Bool("mixin", false, "add the code to the module as a new function")
 	timeout := &durationValue{bare: second}
-	cmd.Flags().Var(timeout, "timeout", "how long to wait until it runs; a bare number is seconds (default as long as it takes)")
-	noWait := cmd.Flags().Bool("no-wait", false, "do not wait until it runs")
-	versions := cmd.Flags().Bool("versions", false, "print the last 16 texts that were put in its place")
+	cmd.Flags().Var(timeout, "timeout", "how long to wait until the new code is running, in seconds or with a unit (default no timeout)")
+	noWait := cmd.Flags().Bool("no-wait", false, "do not wait until the new code is running")
+	versions := cmd.Flags().Bool("versions", false, "print the last 16 overrides")
 	argv.Short(cmd.Flags(), "file", "f")
 	argv.Short(cmd.Flags(), "data", "d")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

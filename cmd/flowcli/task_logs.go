@@ -17,18 +17,19 @@ import (
 func newTaskLogs(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs [ID]",
-		Short: "Print what a call has printed",
-		Long: `Print what a call has printed, attempt after attempt, or what all calls have that a
-filter chooses. With --follow it goes on
-until the call has ended, and shows what the running attempt prints as it comes.
-Who reads too slowly is told how many bytes are missing.`,
+		Short: "Print a call's logs",
+		Long: `Print the output of each attempt of a call. With filters, print the output of all
+matching calls.
+
+--follow streams the output of the running attempt until the call completes. If you read
+the stream too slowly, output is skipped and the number of missing bytes is reported.`,
 		Example: `flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab --attempt 2
 flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab -f
 flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 	}
-	attempt := cmd.Flags().Uint32("attempt", 0, "only this attempt (default all that are kept, the last 16)")
-	follow := cmd.Flags().Bool("follow", false, "go on until the call has ended")
+	attempt := cmd.Flags().Uint32("attempt", 0, "show only this attempt (default all retained attempts, which are the last 16)")
+	follow := cmd.Flags().Bool("follow", false, "stream output until the call completes")
 	argv.Short(cmd.Flags(), "follow", "f")
 	c.takesCalls(cmd, func(cmd *cobra.Command, id string) error {
 		net, err := c.connectToLook()

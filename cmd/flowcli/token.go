@@ -20,7 +20,7 @@ import (
 func newToken(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "token",
-		Short:   "Print the token that is used here, make one, or revoke some",
+		Short:   "Print the current token, or create and revoke tokens",
 		Example: `curl -H "Authorization: Bearer $(flowcli token)" …`,
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -81,7 +81,7 @@ func (c *cli) isGood(ctx context.Context, token string) bool {
 func newTokenAdd(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add",
-		Short: "Make a token",
+		Short: "Create a token",
 		Long: `Create a token for a user and print it. It is shown only once. With -n, the token
 allows only those permissions.
 
@@ -92,13 +92,13 @@ yours, and is revoked with it.`,
 		Args: noArguments,
 	}
 	flags := cmd.Flags()
-	flags.String("user", "", "name of the user (default you)")
-	rights := flags.StringSlice("name", nil, "what it is good for: rights, with commas between several (default all that its user may do)")
-	on := flags.String("on", "", "with -n: only on what has this name, in which * stands for any text")
+	flags.String("user", "", "name of the user (default the current user)")
+	rights := flags.StringSlice("name", nil, "comma-separated permissions that the token allows (default all of the user's permissions)")
+	on := flags.String("on", "", "with -n, limit the permissions to objects with this name, where * matches any text")
 	life := &durationValue{bare: second}
-	flags.Var(life, "for", "how long it is good, e.g. 30d (default until 90 days after its last use)")
-	forever := flags.Bool("for-ever", false, "it never ends by itself")
-	description := flags.String("description", "", "what it is for: flowcli ls tokens shows it")
+	flags.Var(life, "for", "lifetime of the token, such as 30d (default until 90 days after its last use)")
+	forever := flags.Bool("for-ever", false, "create a token that never expires")
+	description := flags.String("description", "", `description to show in "flowcli ls tokens"`)
 	argv.Short(flags, "user", "u")
 	argv.Short(flags, "name", "n")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -130,12 +130,12 @@ yours, and is revoked with it.`,
 func newTokenRevoke(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "revoke [ID …]",
-		Short:   "End tokens: nobody can use them any more",
+		Short:   "Revoke tokens",
 		Example: "flowcli token revoke 5kx2mq7rt3ab\nflowcli token revoke --all -u joe",
 	}
 	flags := cmd.Flags()
-	flags.String("user", "", "with --all: the user")
-	all := flags.Bool("all", false, "all tokens of a user, those included that are made at this moment")
+	flags.String("user", "", "user whose tokens to revoke with --all")
+	all := flags.Bool("all", false, "revoke all of a user's tokens, including any that are being created concurrently")
 	argv.Short(flags, "user", "u")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		user := flags.Lookup("user").Value.String()
@@ -167,14 +167,16 @@ func newTokenRevoke(c *cli) *cobra.Command {
 func newInvite(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "invite",
-		Short: "Print the command that a node of another machine joins with",
-		Long: `Print the command that nodes of other machines join a closed network with. Whoever
-has it for as long as it is good can add nodes, which are trusted with everything.`,
+		Short: "Print a command that joins a node on another machine to the network",
+		Long: `Print a command that joins a node on another machine to a closed network.
+
+Keep the invitation secret. Until it expires, anyone who has it can add nodes, and nodes
+have full access to the network.`,
 		Example: "flowcli node invite --for 10m",
 		Args:    noArguments,
 	}
 	life := &durationValue{bare: second}
-	cmd.Flags().Var(life, "for", "how long it is good (default 1h)")
+	cmd.Flags().Var(life, "for", "lifetime of the invitation (default 1h)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		net, err := c.connect()
 		if err != nil {

@@ -11,10 +11,10 @@ import (
 // newUpdate is the verb that changes objects.
 func newUpdate(c *cli) *cobra.Command {
 	update := verbOf("update", "Update an object",
-		`Update an object: the fields whose flags are given change, the others stay.
+		`Update an object. Only the fields whose flags you pass are changed.
 
-Nodes, agents, workers, deployments, arguments and calls are kept by the system;
-updating one says what to do instead.`)
+The network manages nodes, agents, workers, deployments, arguments and calls
+automatically. If an object cannot be updated, flowcli prints what to do instead.`)
 	for _, t := range things() {
 		if t.notUpdated != "" {
 			update.AddCommand(refusal("update", t, t.notUpdated))

@@ -19,11 +19,11 @@ const recent = 24 * time.Hour
 func newUpgrade(c *cli) *cobra.Command {
 	check := &cobra.Command{
 		Use:   "check",
-		Short: "Say how far an upgrade is, and what to do next",
-		Long: `Say how far an upgrade is, and what to do next.
+		Short: "Show the progress of an upgrade and the next step",
+		Long: `Show the progress of an upgrade and the next step.
 
-Restart the nodes as the new version, one after the other, each when a loss is
-tolerated again.`,
+Restart the nodes with the new version one at a time. Before each restart, wait until the
+network can tolerate a node failure again.`,
 		Example: "flowcli upgrade check",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,10 +41,12 @@ tolerated again.`,
 	var yes bool
 	finish := &cobra.Command{
 		Use:   "finish",
-		Short: "Let the network use what all its nodes support: there is no way back then",
-		Long: `Let the network use what all its nodes support, now rather than a day after the last
-one has changed. Then the version before is refused: the way back is a backup, and
-one of the last day is asked for.`,
+		Short: "Finish an upgrade now and enable the new features (irreversible)",
+		Long: `Enable the features that all nodes support now, instead of one day after the last node
+was upgraded.
+
+Afterwards, nodes with the previous version are rejected, and you can roll back only by
+restoring a backup. The command therefore requires a backup from the last 24 hours.`,
 		Example: "flowcli upgrade finish",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -71,12 +73,12 @@ one of the last day is asked for.`,
 			return err
 		},
 	}
-	finish.Flags().BoolVar(&yes, "yes", false, "also without a backup of the last day")
-	return verbOf("upgrade", "See an upgrade of the nodes through", `See an upgrade of the nodes through.
+	finish.Flags().BoolVar(&yes, "yes", false, "finish even without a backup from the last 24 hours")
+	return verbOf("upgrade", "Manage a rolling upgrade", `Manage a rolling upgrade.
 
-Nodes of two versions run together. A day after the last one has changed, the network
-makes use of what is new, and nodes of the version before are refused: until then each
-can go back.`, check, finish)
+Nodes of two versions can run in the same network. One day after the last node is
+upgraded, the network enables the new features and rejects nodes with the previous
+version. Until then, you can roll back any node.`, check, finish)
 }
 
 // upgradeCheck is something to look at before the next step.

@@ -21,24 +21,28 @@ import (
 
 // newWorkflow is the verb for trees of tasks that live in the network.
 func newWorkflow(c *cli) *cobra.Command {
-	cmd := verbOf("workflow", "Run trees of tasks, and look at them",
-		`Run a tree of tasks that lives in the network: it goes on when flowcli ends.
+	cmd := verbOf("workflow", "Run and manage workflows",
+		`Run and manage workflows. A workflow is a tree of tasks that runs in the network, so it
+continues after flowcli exits.
 
-A tree is a YAML or JSON file of parts. Each part gets what the one before gave:
+Define a workflow as a tree of parts in a YAML or JSON file. Each part receives the result
+of the previous part.
 
-  SOCKET, or run: SOCKET    one call; args, named, input, spread, priority
-  pipeline: [PART…]         one after the other
-  parallel: [PART…]         all at once; gives the list of their results
-  map: PART                 for each element of a list; over
-  funnel: [PART…]           a parallel that gives its list to a target
-  segment: SOCKET           one call for each of its tuples: […], in groups of size
-  sleep: TIME               hands on what comes in after a time: 90s, 3d
-  event: NAME               when somebody answers; gives: input, answer or both
+  SOCKET, or run: SOCKET    run one call (options: args, named, input, spread, priority)
+  pipeline: [PART…]         run parts in sequence
+  parallel: [PART…]         run parts concurrently and return a list of their results
+  map: PART                 run a part for each element of a list (option: over)
+  funnel: [PART…]           run parts concurrently and pass their results to "target"
+  segment: SOCKET           run one call for each entry in "tuples", in groups of "size"
+  sleep: TIME               wait for a duration such as 90s or 3d, then forward the input
+  event: NAME               wait for an answer ("gives" selects input, answer or both)
 
-Any part takes a timeout, and or_else, a part that takes the place of one that failed;
-the whole on_error, a tree that begins when it has failed, and data, the value that comes
-in unless one is given. Lists take concurrency, and errors: stop, finish or collect; steps
-take retries, retry_delay, timelimit, no_retry.`,
+Other options:
+
+  any part      timeout, or_else (a fallback part that runs if the part fails)
+  top level     on_error (a tree that runs if the workflow fails), data (the default input)
+  lists         concurrency, errors (stop, finish or collect)
+  steps         retries, retry_delay, timelimit, no_retry`,
 		newWorkflowRun(c), newWorkflowLs(c), newWorkflowShow(c), newWorkflowCancel(c), newWorkflowPause(c), newWorkflowResume(c), newWorkflowAnswer(c), newWorkflowRerun(c),
 		newWorkflowSave(c), newWorkflowRm(c))
 	for _, below := range cmd.Commands() {
@@ -67,12 +71,12 @@ func newWorkflowRun(c *cli) *cobra.Command {
 	f := &callFlags{}
 	cmd := &cobra.Command{
 		Use:   "run FILE|NAME",
-		Short: "Run the tree of a file, and print its result",
-		Long: `Run the tree of a YAML or JSON file, and print its result. "-" reads it from stdin.
-A name that no file has is that of a saved workflow.
+		Short: "Run a workflow and print its result",
+		Long: `Run a workflow from a YAML or JSON file, and print its result. Use - to read the file
+from stdin. If no file has the given name, the saved workflow with that name is run.
 
-A tree that cannot go well is refused before anything runs, with the path of the part
-that is wrong. --dry-run makes these checks and shows the tree, and starts nothing.`,
+The workflow is validated before anything runs. If it is invalid, the error shows the path
+of the invalid part. --dry-run validates and prints the tree without running it.`,
 		Example: `flowcli workflow run nightly.yaml --data '["a.csv", "b.csv"]'
 flowcli workflow run nightly.yaml --no-wait --key night-17
 flowcli workflow run nightly.yaml --dry-run
@@ -80,10 +84,10 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		Args: oneAnd("what comes in is given with --data %[1]s, the lines of a file with --lines %[1]s"),
 	}
 	f.define(cmd)
-	cmd.Flags().StringVar(&f.id, "key", "", "another word for --id")
-	dry := cmd.Flags().Bool("dry-run", false, "check sockets, arguments and rights, and show the tree; start nothing")
-	data := defineData(cmd, "the value that comes in: JSON, a Python literal, or text; - reads it from stdin")
-	lines := cmd.Flags().String("lines", "", "a file whose lines come in, as a list of texts without the empty ones; - is stdin")
+	cmd.Flags().StringVar(&f.id, "key", "", "alias for --id")
+	dry := cmd.Flags().Bool("dry-run", false, "check sockets, arguments and permissions, and print the tree without running it")
+	data := defineData(cmd, "workflow input, as JSON, a Python literal or text; - reads it from stdin")
+	lines := cmd.Flags().String("lines", "", "file whose non-empty lines are passed as input, as a list of strings; - reads stdin")
 	_ = cmd.MarkFlagFilename("lines") // fails for flags that are not there
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -246,17 +250,17 @@ func newWorkflowLs(c *cli) *cobra.Command {
 	f := &callsFlags{page: 1, workflows: true}
 	cmd := &cobra.Command{
 		Use:   "ls [NAME]",
-		Short: "List workflows, or the runs of one name, newest first",
-		Long: `List workflows, or the runs of one name, newest first.
+		Short: "List workflows, or the runs of a named workflow, newest first",
+		Long: `List workflows, or the runs of a named workflow, newest first.
 
---waiting, -i, -o jsonl and --csv list all workflows, unless --page or --rows is given.
-Otherwise a table, JSON and YAML show one page, and say if there are more.`,
+--waiting, -i, -o jsonl and --csv list all workflows, unless you pass --page or --rows.
+Otherwise, table, JSON and YAML output show one page and indicate whether there are more.`,
 		Example: "flowcli workflow ls\nflowcli workflow ls nightly --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
 		Args:    atMostOne,
 	}
 	flags := cmd.Flags()
-	waiting := flags.Bool("waiting", false, "only those that wait for somebody's answer, with the event")
-	saved := flags.Bool("saved", false, "the trees that are kept under a name")
+	waiting := flags.Bool("waiting", false, "list only workflows that are waiting for an answer, and show the event")
+	saved := flags.Bool("saved", false, "list saved workflows")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.name = objectName(firstOf(args...))
 		if *saved && f.name != "" {
@@ -268,12 +272,12 @@ Otherwise a table, JSON and YAML show one page, and say if there are more.`,
 		f.whole = !cmd.Flag("page").Changed && !cmd.Flag("rows").Changed
 		return c.listWorkflows(cmd.Context(), f, *waiting)
 	}
-	flags.StringVar(&f.id, "id", "", "only the workflow with this ID; alone: print only the IDs")
+	flags.StringVar(&f.id, "id", "", "filter by workflow ID; without a value, print only IDs")
 	argv.Optional(flags, "id", show)
-	flags.IntVar(&f.page, "page", 1, "page to show")
-	flags.IntVar(&f.rows, "rows", defaultRows, "rows of a page, at most 1000; as JSON or YAML 100")
-	flags.BoolVar(&f.unfinished, "unfinished", false, "only those that have not ended")
-	flags.StringSliceVar(&f.states, "state", nil, "only those in these states")
+	flags.IntVar(&f.page, "page", 1, "page number")
+	flags.IntVar(&f.rows, "rows", defaultRows, "rows per page, up to 1000, or up to 100 for JSON and YAML")
+	flags.BoolVar(&f.unfinished, "unfinished", false, "list only workflows that have not completed")
+	flags.StringSliceVar(&f.states, "state", nil, "filter by state")
 	for long, short := range map[string]string{"id": "i", "page": "p", "rows": "r", "unfinished": "u"} {
 		argv.Short(flags, long, short)
 	}
@@ -283,7 +287,7 @@ Otherwise a table, JSON and YAML show one page, and say if there are more.`,
 
 func newWorkflowCancel(c *cli) *cobra.Command {
 	cmd := newTaskCancel(c)
-	cmd.Short = "Cancel a workflow and all that is under way of it"
+	cmd.Short = "Cancel a workflow and its running steps"
 	cmd.Example = "flowcli workflow cancel 0193a1b2-c3d4-7001-8f00-0123456789ab"
 	return cmd
 }

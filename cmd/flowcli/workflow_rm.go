@@ -16,12 +16,12 @@ func newWorkflowRm(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "rm NAME",
 		Short:   "Delete a saved workflow",
-		Long:    "Delete a saved workflow. What runs of it goes on.",
+		Long:    "Delete a saved workflow. Runs that have already started continue.",
 		Example: "flowcli workflow rm nightly",
 		Args:    atMostOne,
 	}
 	nameFlags(cmd, "workflow")
-	force := cmd.Flags().Bool("force", false, "also when calls wait for it, which are cancelled, or plugs lead to it")
+	force := cmd.Flags().Bool("force", false, "delete even if calls are queued for the workflow or plugs target it; the calls are cancelled")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)
 		if err != nil {

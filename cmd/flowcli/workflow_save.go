@@ -22,18 +22,20 @@ const savedFunction = "workflow"
 func newWorkflowSave(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
-		Short: "Keep a tree under a name, as a socket",
-		Long: `Keep the tree of a file under a name: a socket, which "run", schedules, plugs and
-queues start like any other. Its one argument is what comes into the tree.
+		Short: "Save a workflow as a named socket",
+		Long: `Save a workflow file as a named socket. You can then start it like any other socket,
+with "flowcli run", a schedule, a plug or a queue. The socket's only argument is the
+workflow's input.
 
-Saved again, the new tree is what starts from then on; what runs goes on with its own.`,
+If you save the workflow again, new runs use the new definition. Runs that have already
+started keep the old one.`,
 		Example: `flowcli workflow save nightly.yaml
 flowcli workflow save tidy.yaml -n nightly
 flowcli run nightly '["a.csv", "b.csv"]'
 flowcli update socket nightly --scheduled --cron "30 2 * * *"`,
 		Args: atMostOne,
 	}
-	name := cmd.Flags().String("name", "", "its name (default the tree's, or else the file's)")
+	name := cmd.Flags().String("name", "", "name to save the workflow under (default the name in the file, or else the file name)")
 	argv.Short(cmd.Flags(), "name", "n")
 	argv.Guess(cmd, `save it, then: flowcli update socket NAME --scheduled --cron "30 2 * * *"`, "--cron", "--interval", "--schedule", "--scheduled")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

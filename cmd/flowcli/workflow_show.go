@@ -19,18 +19,19 @@ import (
 func newWorkflowShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show ID|NAME",
-		Short: "Show a workflow as its tree, with what has become of each part",
-		Long: `Show a workflow as its tree, with what has become of each part. Of a saved one, by its
-name, it prints the tree, as "workflow save" takes it. Otherwise a name is that of the latest
-workflow which has it in its file.
+		Short: "Show a workflow's tree with the state of each part",
+		Long: `Show a workflow's tree with the state of each part.
 
---path shows one part, or one member of a map; of a step, also what it got, gave and printed; of an
-event that is waited for, what is to be answered.`,
+If NAME is a saved workflow, print its definition in the format that "flowcli workflow save"
+accepts. Otherwise, NAME selects the latest workflow whose file declares that name.
+
+--path shows one part, or one member of a map. For a step, it also shows the input, result
+and log. For a pending event, it shows what needs an answer.`,
 		Example: `flowcli workflow show 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli workflow show last --path 1.4711
 flowcli workflow show nightly > nightly.yaml`,
 	}
-	path := cmd.Flags().String("path", "", "only the part at this path, as the tree shows it: 1.4711")
+	path := cmd.Flags().String("path", "", "show only the part at this path in the tree, such as 1.4711")
 	c.register(cmd, "path", cobra.NoFileCompletions)
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error { return c.showPart(cmd.Context(), id, *path) })
 	cmd.Args = oneAnd("a part is named with --path %s")

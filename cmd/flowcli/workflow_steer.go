@@ -40,7 +40,7 @@ func (s steering) reached(call *messages.CallInfo) bool {
 }
 
 func newWorkflowPause(c *cli) *cobra.Command {
-	return c.newSteer("pause ID", "Hold a workflow back: what is under way runs on, and nothing more begins", steerPause, pauseOpen)
+	return c.newSteer("pause ID", "Pause a workflow: running steps continue, but no new steps start", steerPause, pauseOpen)
 }
 
 // pauseOpen pauses a workflow, and fails for one that has ended. People who try that mostly mean its schedule.
@@ -54,7 +54,7 @@ func pauseOpen(ctx context.Context, net *client.Client, id string) (*messages.Ca
 }
 
 func newWorkflowResume(c *cli) *cobra.Command {
-	return c.newSteer("resume ID", "Let a paused workflow go on", steerResume, func(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
+	return c.newSteer("resume ID", "Resume a paused workflow", steerResume, func(ctx context.Context, net *client.Client, id string) (*messages.CallInfo, error) {
 		return net.ResumeWorkflow(ctx, id)
 	})
 }
@@ -109,19 +109,19 @@ func isPaused(call *messages.CallInfo) bool {
 func newWorkflowAnswer(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "answer ID EVENT [DATA | NAME=VALUE…]",
-		Short: "Answer an event that a workflow waits for, or refuse it",
-		Long: `Answer an event that a workflow waits for, or refuse it. A workflow's name does for its
-ID while only one run of it has not ended.
+		Short: "Answer or reject an event that a workflow is waiting for",
+		Long: `Answer or reject an event that a workflow is waiting for. You can use the workflow's
+name instead of its ID if it has only one unfinished run.
 
-DATA is JSON, else a Python literal, else text. Words like NAME=VALUE make an object; to
-send such a text, quote it: '"a=b"'.`,
+DATA is parsed as JSON, then as a Python literal, and is otherwise passed as text.
+NAME=VALUE pairs are combined into an object. To pass text of that form, quote it: '"a=b"'.`,
 		Example: `flowcli workflow ls --waiting
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved by=bob
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"`,
 	}
 	flags := cmd.Flags()
-	refuse := flags.String("refuse", "", "refuse it, with a reason: the part fails")
-	path := flags.String("path", "", "the part that waits, if several wait for the same event")
+	refuse := flags.String("refuse", "", "reject the event with this reason, which fails the part")
+	path := flags.String("path", "", "path of the part to answer, if several parts are waiting for the same event")
 	argv.Short(flags, "path", "p")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) < 2 {
@@ -174,20 +174,22 @@ func (c *cli) answerOf(cmd *cobra.Command, words []string) (string, error) {
 func newWorkflowRerun(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rerun ID",
-		Short: "Run a workflow again from where it failed, and print the ID of the new one",
-		Long: `Run a workflow that has ended again, and print the ID of the new one: from where it
-failed, or from the part that --from names. What had finished before is taken over; of a
-list with "errors: finish" only the members run that failed.`,
+		Short: "Rerun a workflow from the part that failed",
+		Long: `Rerun a completed workflow, and print the ID of the new workflow.
+
+The rerun starts from the part that failed, or from the part set with --from. Results of
+earlier parts that finished are reused. In a list with "errors: finish", only the failed
+members run again.`,
 		Example: `flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '"b.csv"' --wait`,
 	}
 	flags := cmd.Flags()
-	from := flags.String("from", "", "path of the part to begin with, as show has it; root is all of it")
-	data := defineData(cmd, "what comes in there, in place of what came in before; - reads it from stdin")
-	same := flags.Bool("same-code", false, "run the code that the old one was sent for, and not today's")
-	wait := flags.Bool("wait", false, "wait for its end, and print the result")
+	from := flags.String("from", "", `path of the part to start from, as printed by "flowcli workflow show"; root reruns everything`)
+	data := defineData(cmd, "new input for the part where the rerun starts; - reads it from stdin")
+	same := flags.Bool("same-code", false, "run the same code as the original run instead of the current code")
+	wait := flags.Bool("wait", false, "wait for completion and print the result")
 	timeout := &durationValue{bare: second}
-	flags.Var(timeout, "timeout", "wait as with --wait, for so long; a bare number is seconds")
+	flags.Var(timeout, "timeout", "like --wait, but with this timeout, in seconds or with a unit")
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
 		request := &messages.RerunRequest{From: *from, Owner: c.asUser, SameCode: *same}
 		var err error

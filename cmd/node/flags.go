@@ -29,34 +29,42 @@ type options struct {
 }
 
 // help has %[1]s where the name of this program stands.
-const help = `%[1]s is one machine of a network that runs functions from git repositories as durable tasks.
+const help = `%[1]s runs one node of a network that runs functions from git repositories as durable tasks.
 
-Without flags it founds a network on this machine, or joins the one it finds here.
+Without flags, it joins the network (cluster) on this machine, or bootstraps one if there is none.
 
 Examples:
-  %[1]s                                               a network of one; start a second and a third and they join
-  %[1]s --data /var/lib/flow --port 7460              a network of its own, kept in /var/lib/flow
-  %[1]s --data d2 --port 7470 --join 127.0.0.1:7462   a member of that network
-  %[1]s --join a:7462,b:7462,c:7462 --expect 3        one of three that start together
+  # Start a single-node network. Further nodes started this way join it.
+  %[1]s
 
-SIGTERM or Ctrl-C stops it: it takes no more calls, lets those that run go on for
---stop-grace and gives the others back, hands its leaderships over, and ends. What
-is not done runs on the other nodes, or here after the next start.
+  # Start a separate network that stores its data in /var/lib/flow.
+  %[1]s --data /var/lib/flow --port 7460
 
-A node that "flowcli delete node" removed from its network says so and ends, with
-exit code 1. To join anew, erase its data directory, or give it another one.
+  # Add a node to that network.
+  %[1]s --data d2 --port 7470 --join 127.0.0.1:7462
 
-To upgrade a network, restart its nodes one after the other as the new version ("flowcli
-upgrade check" says how far it is). A day after the last has changed, the network's feature
-level rises, and nodes of the old version are refused from then on. To be able to go back for
-longer, start them with --feature-level and the level that the network is at.
+  # Start one of three nodes that bootstrap a network together.
+  %[1]s --join a:7462,b:7462,c:7462 --expect 3
 
-"%[1]s restore" makes a data directory of a backup, and "%[1]s recover" one of what is left
-when most nodes are lost for good; "%[1]s restore --help" and "%[1]s recover --help" say more.
-"%[1]s token" prints an admin's token to whoever can read a data directory.
+SIGTERM or Ctrl-C shuts the node down gracefully. It stops taking calls, waits up to
+--stop-grace for running calls, requeues the rest, transfers leadership and exits.
+Unfinished calls run on other nodes, or on this node after it restarts.
 
-Each flag may also be given in the environment, --log-store as FLOW_LOG_STORE and so on, or in a
-file: --config /etc/flow/node.yaml.
+A node that was removed with "flowcli delete node" prints an error and exits with code 1.
+To join again, erase its data directory or use a different one.
+
+To upgrade a network, restart its nodes with the new version one at a time. "flowcli upgrade
+check" shows the progress. One day after the last node is upgraded, the network's feature
+level rises and nodes with the old version are rejected. To keep a rollback possible for
+longer, start the nodes with --feature-level set to the network's current level.
+
+Commands:
+  restore   Create a data directory from a backup (see "%[1]s restore --help")
+  recover   Recover after most nodes are permanently lost (see "%[1]s recover --help")
+  token     Print an admin token; requires read access to a data directory
+
+You can also set each flag with an environment variable, such as FLOW_LOG_STORE for
+--log-store, or in a file, such as --config /etc/flow/node.yaml.
 
 Flags:
 `
@@ -66,46 +74,46 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	c := &o.config
 	f := pflag.NewFlagSet("node", pflag.ContinueOnError)
 	f.SortFlags = false
-	f.StringVar(&c.Data, "data", "", "data `directory` (default: one below the user's data directory)")
-	f.IntVar(&c.Port, "port", 0, "base `port`: API, +1 peers, +2 gossip (default: the first free of 7460, 7470, …)")
-	f.StringVar(&c.Bind, "bind", "127.0.0.1", "`address` to listen on; a node that is invited by another machine takes the one that leads there")
-	f.StringVar(&c.Advertise, "advertise", "", "`address` that others reach this node by (default: --bind, or an address of this machine if that is 0.0.0.0)")
-	f.StringSliceVar(&c.Join, "join", nil, "gossip addresses of members, `host:port,…` (their base port + 2), or what \"flowcli node invite\" printed")
-	f.IntVar(&c.Expect, "expect", 0, "with --join: found a network once `N` nodes are there and none has one")
-	f.IntVar(&c.Partitions, "partitions", 0, "how many partitions the network has, if this node founds it, 1 to 64; they stay as many (default 2)")
-	f.IntVar(&c.CPUs, "cpus", 0, "slots to offer (default: as many as the machine has CPUs)")
-	f.Var((*size)(&c.Memory), "memory", "memory to offer to processors that have --memory, like 16GiB (default: what the machine or its container has)")
-	f.StringVar(&c.Name, "name", "", "`name` of the node (default: what it was called before; a new one: the host's, numbered)")
+	f.StringVar(&c.Data, "data", "", "data `directory` (default: under the user's data directory)")
+	f.IntVar(&c.Port, "port", 0, "base `port` for the API; peers use port+1 and gossip uses port+2 (default: the first free port of 7460, 7470, …)")
+	f.StringVar(&c.Bind, "bind", "127.0.0.1", "`address` to listen on; a node invited from another machine uses the local address that routes to that machine")
+	f.StringVar(&c.Advertise, "advertise", "", "`address` that other nodes use to reach this node (default: --bind, or one of this machine's addresses if --bind is 0.0.0.0)")
+	f.StringSliceVar(&c.Join, "join", nil, "gossip addresses (base port + 2) of existing nodes, as `host:port,…`, or the invitation from \"flowcli node invite\"")
+	f.IntVar(&c.Expect, "expect", 0, "with --join, bootstrap a network once `N` nodes are present and none of them belongs to a network")
+	f.IntVar(&c.Partitions, "partitions", 0, "number of partitions if this node bootstraps the network, from 1 to 64; cannot be changed later (default 2)")
+	f.IntVar(&c.CPUs, "cpus", 0, "number of slots to offer (default: the machine's CPU count)")
+	f.Var((*size)(&c.Memory), "memory", "memory to offer to processors that set --memory, such as 16GiB (default: the memory of the machine or container)")
+	f.StringVar(&c.Name, "name", "", "`name` of the node (default: its previous name, or the host name with a number for a new node)")
 	f.StringVar(&c.Key, "key", "", "gossip encryption `key`: 16, 24 or 32 bytes in base64")
-	f.StringVar(&c.LogStore, "log-store", "wal", "log store of the partitions: bolt or wal")
-	f.Var((*size)(&c.Snapshot), "snapshot-bytes", "`bytes` of a group's log after which it takes a snapshot, and that it keeps behind one (default: 64 MiB)")
-	f.Var((*length)(&c.Grace), "stop-grace", "how `long` running calls may go on when the node is told to stop; the rest runs again elsewhere (default 5s)")
-	f.StringSliceVar(&c.Hosts, "host", nil, "more `names` that lead to this node: browsers may use its UI and its API under them")
-	f.StringSliceVar(&c.Pages, "pages", nil, "`sites` whose web pages may call functions over HTTP, like https://shop.example (default: none but the node's own)")
+	f.StringVar(&c.LogStore, "log-store", "wal", "log store for partitions: bolt or wal")
+	f.Var((*size)(&c.Snapshot), "snapshot-bytes", "`bytes` of a group's log that trigger a snapshot, and that are retained after one (default: 64 MiB)")
+	f.Var((*length)(&c.Grace), "stop-grace", "`duration` that running calls have to complete at shutdown; unfinished calls run again elsewhere (default 5s)")
+	f.StringSliceVar(&c.Hosts, "host", nil, "additional host `names` under which browsers can use this node's UI and API")
+	f.StringSliceVar(&c.Pages, "pages", nil, "`sites` whose web pages can call functions over HTTP, such as https://shop.example (default: only the node's own)")
 	f.BoolVar(&o.ui, "ui", true, "serve the web UI at /ui/")
-	f.BoolVar(&c.Insecure, "insecure", false, "allow a --bind that is not loopback on an open network, and on a closed one plain HTTP from there")
-	f.StringVar(&c.Access, "access", "", "open: everybody who reaches the network may do everything; closed: what they have the `rights` for (default: as the network is; a new one is closed, with --insecure open)")
-	f.StringVar(&c.Secret, "network-secret", "", "`file` with the secret that all nodes of a closed network share (default: made or received when needed, and kept in the data directory)")
-	f.StringVar(&c.TLSCert, "tls-cert", "", "`file` with a certificate of your own for the API, in PEM; it is read again when it changes (default: one that a closed network makes)")
-	f.StringVar(&c.TLSKey, "tls-key", "", "`file` with the key of --tls-cert (default: that file holds both)")
-	f.BoolVar(&c.LocalTrust, "local-trust", true, "on a closed network: the user that the node runs as needs no token on this machine")
-	f.StringSliceVar(&c.WorkerEnv, "worker-env", nil, "environment `variables` of the node that functions get, * for any text (default: all; on a closed network only those that every program needs)")
-	f.Var((*size)(&c.WorkerMemory), "worker-memory", "`bytes` of memory that the system lets each worker take, with all that it starts, like 2GiB; it ends one that wants more. It takes cgroups of the node's own (default: no limit)")
-	f.IntVar(&c.WorkerProcesses, "worker-processes", 0, "`N` processes and threads that the system lets each worker have, like 200: no more can start. It takes cgroups of the node's own (default: no limit)")
-	f.StringVar(&c.Isolation, "isolation", "", "user: functions and builds run as `users` of their own and see none of the node's files, which takes root; space: they run as the node's, without its files, and only what admins brought runs; none: they run as the node does (default: user for code that is not from an admin; all other runs as the node's user, on a closed network without its files)")
-	f.StringSliceVar(&c.Repositories, "repositories", nil, "`patterns` of git repositories that code may come from, such as https://git.example/team/* (default: all)")
-	f.StringSliceVar(&c.NoRepositories, "no-repositories", nil, "`patterns` of git repositories that code may not come from, however their address is written")
-	f.StringSliceVar(&c.Labels, "label", nil, "`KEY=VALUE` that the node has, like gpu=a100: processors added with --needs gpu=a100 run only on such nodes; several by commas, or the flag again")
+	f.BoolVar(&c.Insecure, "insecure", false, "allow a non-loopback --bind on an open network, or plain HTTP on such an address on a closed network")
+	f.StringVar(&c.Access, "access", "", "access `mode`: open allows everyone to do everything, and closed requires authentication and enforces permissions (default: the network's current mode; a new network is closed, or open with --insecure)")
+	f.StringVar(&c.Secret, "network-secret", "", "`file` with the secret that all nodes of a closed network share (default: generated or received when needed, and stored in the data directory)")
+	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with your own certificate for the API; reloaded when it changes (default: a certificate that a closed network generates)")
+	f.StringVar(&c.TLSKey, "tls-key", "", "`file` with the private key for --tls-cert (default: the --tls-cert file)")
+	f.BoolVar(&c.LocalTrust, "local-trust", true, "on a closed network, let the user that runs the node connect from this machine without a token")
+	f.StringSliceVar(&c.WorkerEnv, "worker-env", nil, "environment `variables` to pass from the node to functions, where * matches any text (default: all, or only the essential ones on a closed network)")
+	f.Var((*size)(&c.WorkerMemory), "worker-memory", "memory limit in `bytes` for each worker and its child processes, such as 2GiB; the kernel kills a worker that exceeds it; the node needs its own cgroups (default: no limit)")
+	f.IntVar(&c.WorkerProcesses, "worker-processes", 0, "limit each worker to `N` processes and threads, such as 200; the node needs its own cgroups (default: no limit)")
+	f.StringVar(&c.Isolation, "isolation", "", "isolation `mode` for functions and builds. user runs them as separate users who cannot see the node's files, and requires root. space runs only code from admins, as the node's user, with the node's files hidden. none disables isolation (default: user for code that is not from an admin; other code runs as the node's user, with the node's files hidden on a closed network)")
+	f.StringSliceVar(&c.Repositories, "repositories", nil, "`patterns` of allowed git repositories, such as https://git.example/team/* (default: all)")
+	f.StringSliceVar(&c.NoRepositories, "no-repositories", nil, "`patterns` of denied git repositories, matched regardless of how the URL is written")
+	f.StringSliceVar(&c.Labels, "label", nil, "node label as `KEY=VALUE`, such as gpu=a100; processors with --needs gpu=a100 run only on nodes with that label; comma-separated or repeated")
 	f.StringVar(&c.Python, "python", "", "Python `interpreter` for environments (default: python3 in PATH)")
-	f.StringVar(&c.Runtime, "runtime", "", "`directory` where this machine's nodes find each other (default: in the user's runtime directory)")
-	f.StringVar(&c.FeatureLevel, "feature-level", "", fmt.Sprintf("highest feature `level` to support, 0 to %d: the network stays there, so that its nodes can go back to an older version (default: %[1]d)", messages.FeatureLevel))
-	f.BoolVar(&c.Restored, "restored", false, "the data directory was restored from a copy on purpose: go on from it, and give up what it lacks")
+	f.StringVar(&c.Runtime, "runtime", "", "`directory` that nodes on this machine use to discover each other (default: in the user's runtime directory)")
+	f.StringVar(&c.FeatureLevel, "feature-level", "", fmt.Sprintf("highest feature `level` to support, from 0 to %d; the network does not rise above it, so nodes can be rolled back to an older version (default: %[1]d)", messages.FeatureLevel))
+	f.BoolVar(&c.Restored, "restored", false, "confirm that the data directory was deliberately restored from a copy, and accept the loss of any data that it lacks")
 	f.StringVar(&c.Traces, "traces", "", "`URL` of an OpenTelemetry collector's OTLP/HTTP receiver, such as http://127.0.0.1:4318 (default: $OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing)")
-	f.StringVar(&c.Pprof, "pprof", "", "loopback `address` to serve profiles on")
-	f.StringVar(&o.logLevel, "log-level", "warn", "debug, info, warn or error")
-	f.StringVar(&o.logFormat, "log-format", "text", "text or json")
-	f.String("config", "", "`file` with these settings as YAML, such as port: 7460; the command line and the environment go before it")
-	f.BoolVar(&o.print, "print-config", false, "print all settings, and where each comes from, and exit")
+	f.StringVar(&c.Pprof, "pprof", "", "loopback `address` on which to serve pprof profiles")
+	f.StringVar(&o.logLevel, "log-level", "warn", "log level: debug, info, warn or error")
+	f.StringVar(&o.logFormat, "log-format", "text", "log format: text or json")
+	f.String("config", "", "YAML `file` with these settings, such as port: 7460; flags and environment variables take precedence")
+	f.BoolVar(&o.print, "print-config", false, "print all settings with their sources, and exit")
 	f.BoolVar(&o.version, "version", false, "print the version and exit")
 	f.Usage = func() { fmt.Fprintf(os.Stdout, help+"%[2]s", program(), f.FlagUsages()) }
 	f.SetOutput(io.Discard)

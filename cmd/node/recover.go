@@ -13,19 +13,21 @@ import (
 	"github.com/elasticcode/flow/internal/archive/restore"
 )
 
-const recoverHelp = `flow-node recover makes a network of what is left of one that has lost most of its nodes for good.
+const recoverHelp = `flow-node recover rebuilds a network that has permanently lost most of its nodes.
 
-  flow-node recover --data DIR             says what would be there, and what may be missing
-  flow-node recover --data DIR --yes       makes DIR a network of this node alone
-  flow-node --data DIR                     starts it; others join it with empty directories
+  flow-node recover --data DIR         preview what would be recovered and what may be missing
+  flow-node recover --data DIR --yes   convert DIR into a single-node network
+  flow-node --data DIR                 start it; other nodes join with empty data directories
 
-It is for when the nodes that are lost will not come back: as long as they may, start
-them, and nothing is missing. Stop all nodes that are left first. If there are several,
-name the directories of the others, or copies of them, with --with: of each group the
-copy that goes furthest counts, and with a majority of them nothing is missing.
+Use this command only if the lost nodes will not return. If you can restart them, do that
+instead, and no data is lost.
 
-The old directory stays, as DIR.before. The network has a new id: nodes of before are
-refused, and come back with empty directories.
+Stop all surviving nodes first. If there are several, pass the other nodes' data directories,
+or copies of them, with --with. Recovery uses each group's most recent copy. If you have a
+quorum of a group's copies, none of its data is lost.
+
+The old directory is kept as DIR.before. The recovered network has a new ID, so nodes of the
+old network are rejected. They can rejoin with empty data directories.
 
 Flags:
 `
@@ -35,9 +37,9 @@ func recoverData(args []string, env func(string) (string, bool)) int {
 	var o restore.Survivors
 	f := pflag.NewFlagSet("node recover", pflag.ContinueOnError)
 	f.SortFlags = false
-	f.StringVar(&o.Dir, "data", "", "data `directory` of the node that is to go on")
-	f.StringArrayVar(&o.With, "with", nil, "data `directory` of another node that is left, or a copy of it; may be repeated")
-	f.BoolVar(&o.Do, "yes", false, "do it: without this nothing is changed")
+	f.StringVar(&o.Dir, "data", "", "data `directory` of the node to recover")
+	f.StringArrayVar(&o.With, "with", nil, "data `directory` of another surviving node, or a copy of it; can be repeated")
+	f.BoolVar(&o.Do, "yes", false, "perform the recovery; without this flag, nothing is changed")
 	if code, done := parseCommand("recover", recoverHelp, f, args, env, 0); done {
 		return code
 	}

@@ -13,18 +13,19 @@ import (
 	"github.com/elasticcode/flow/internal/archive/restore"
 )
 
-const restoreHelp = `flow-node restore makes the data directory of a node from a backup ("flowcli backup").
+const restoreHelp = `flow-node restore creates a node's data directory from a backup (see "flowcli backup").
 
-  flow-node restore FILE --data DIR      FILE may be - for what comes on stdin
-  flow-node restore BACKUPS --data DIR   the latest of a directory, with the log that "flowcli backup --follow" kept
-  flow-node restore BACKUPS --data DIR --at '2026-12-20 03:00'      as it was then
-  flow-node --data DIR                   starts a network that goes on from there, paused
-  flowcli network resume                 lets it go on
+  flow-node restore FILE --data DIR      restore a backup file; use - to read stdin
+  flow-node restore BACKUPS --data DIR   restore the latest backup in a directory, including
+                                         the log that "flowcli backup --follow" wrote
+  flow-node restore BACKUPS --data DIR --at '2026-12-20 03:00'
+                                         restore to a point in time
+  flow-node --data DIR                   start the restored network, paused
+  flowcli network resume                 resume it
 
-It is a network of its own, with this node alone; others join it with empty data
-directories. Nothing runs before it is resumed, since the network of before may
-still live, and would do the same work. A call that ran when the backup was made
-runs again.
+The result is a new single-node network. Other nodes join it with empty data directories.
+It starts paused because the original network may still be running the same work. Calls
+that were running when the backup was taken run again.
 
 Flags:
 `
@@ -34,9 +35,9 @@ func restoreData(args []string, env func(string) (string, bool)) int {
 	var o restore.Options
 	f := pflag.NewFlagSet("node restore", pflag.ContinueOnError)
 	f.SortFlags = false
-	f.StringVar(&o.Dir, "data", "", "data `directory` to make: one that is not there yet, or empty")
-	f.StringVar(&o.Name, "name", "", "`name` of the node (default: that of the node which made the backup)")
-	at := f.String("at", "", "`time` to go back to, in UTC unless it says otherwise: 2026-12-20 03:00, 2026-12-20T03:00:05+01:00 (default: the latest that is there)")
+	f.StringVar(&o.Dir, "data", "", "data `directory` to create; it must be empty or not exist")
+	f.StringVar(&o.Name, "name", "", "`name` of the node (default: the name of the node that created the backup)")
+	at := f.String("at", "", "`time` to restore to, in UTC unless it has an offset, such as 2026-12-20 03:00 or 2026-12-20T03:00:05+01:00 (default: the latest available)")
 	if code, done := parseCommand("restore", restoreHelp, f, args, env, 1); done {
 		return code
 	}

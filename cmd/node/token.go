@@ -11,13 +11,13 @@ import (
 	"github.com/elasticcode/flow/internal/node"
 )
 
-const tokenHelp = `flow-node token prints an admin's token for a closed network. It is for the first
-login where the node trusts nobody on its machine, and for when all passwords are lost.
+const tokenHelp = `flow-node token prints an admin token for a closed network. Use it for the first login if
+the node does not trust local users, or if all passwords are lost.
 
   flow-node token --data DIR | flowcli login --with-token
 
-Whoever can read the data directory can do this, while its node runs. The token that
-this command gave to the same user before is revoked.
+The node must be running. Anyone who can read its data directory can use this command.
+Any token that the command previously issued to the same user is revoked.
 
 Flags:
 `
@@ -26,9 +26,9 @@ Flags:
 func printToken(args []string, env func(string) (string, bool)) int {
 	f := pflag.NewFlagSet("node token", pflag.ContinueOnError)
 	f.SortFlags = false
-	data := f.String("data", "", "data `directory` of a node that runs")
-	user := f.String("user", "", "`name` of the admin, who is added if there is none (default: your name on this machine)")
-	api := f.String("api", "", "`host:port` of the node's API (default: it is looked for on this machine)")
+	data := f.String("data", "", "data `directory` of a running node")
+	user := f.String("user", "", "`name` of the admin user, which is created if it does not exist (default: your user name on this machine)")
+	api := f.String("api", "", "`host:port` of the node's API (default: discovered on this machine)")
 	if code, done := parseCommand("token", tokenHelp, f, args, env, 0); done {
 		return code
 	}
