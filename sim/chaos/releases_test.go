@@ -17,6 +17,10 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/messages"
 )
 
 // releases has a folder for each release: the data directories of a node that was stopped and of one that was
@@ -55,6 +59,11 @@ func opensWhole(t *testing.T, archive string) {
 	text, err := os.ReadFile(filepath.Join(filepath.Dir(archive), "expected.json"))
 	succeeds(t, err)
 	want, got := decoded(t, text), l.inventory()
+	if expiring, ok := want["expiring"].(map[string]any); ok {
+		wantStored(t, archive, expiring)
+		got["dead"] = slices.DeleteFunc(got["dead"].([]string), func(id string) bool { return expiring[id] != nil })
+		delete(want, "expiring")
+	}
 	for id, call := range want["calls"].(map[string]any) {
 		was, is := call.([]any), got["calls"].(map[string][]any)[id]
 		if is == nil || was[0] != is[0] || was[1] != is[1] || was[2] != nil && !reflect.DeepEqual(was[2], is[2]) {
@@ -72,6 +81,32 @@ func opensWhole(t *testing.T, archive string) {
 		if call[0] == heldSocket && call[1] == "queued" {
 			l.ended(id, "finished")
 		}
+	}
+}
+
+// wantStored checks the state and result of calls in an archive without starting a node, so no
+// retention applies. Below feature level 9, workflows ignore the network's retention. A running
+// node may therefore have dropped a release's completed workflows, depending on the date.
+func wantStored(t *testing.T, archive string, want map[string]any) {
+	dir, got := t.TempDir(), map[string]any{}
+	execute(t, ".", "tar", "-C", dir, "--no-same-owner", "-xzf", archive)
+	_, err := restore.Recover(restore.Survivors{Dir: filepath.Join(dir, "data"), See: func(group messages.GroupID, view kv.View) error {
+		for text := range want {
+			id, err := messages.ParseCallID(text)
+			if err != nil {
+				return err
+			}
+			if id.Partition() != group {
+				continue
+			}
+			if call, ok := partition.GetEnded(view, id); ok {
+				got[text] = fmt.Sprintf("%v %s", call.State, call.Result)
+			}
+		}
+		return nil
+	}})
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the stored calls are %q, want %q: %v", got, want, err)
 	}
 }
 
