@@ -97,9 +97,11 @@ class Failover(unittest.TestCase):
         with ThreadPoolExecutor(8) as threads:
             responses = list(threads.map(request, range(REQUESTS)))
 
+        # A list comes from a replica that may lag. Reading after one more write includes every earlier call.
+        after = [network.ask("Tasks/Submit", {"socket": "note", "data": "[-2]", "id": "last"}, WAIT)["position"]]
         calls, page = collections.defaultdict(list), {"nextPageToken": ""}
         while "nextPageToken" in page:
-            page = network.ask("Tasks/ListCalls", {"socket": "note", "rows": 256, "pageToken": page["nextPageToken"]})
+            page = network.ask("Tasks/ListCalls", {"socket": "note", "rows": 256, "after": after, "pageToken": page["nextPageToken"]})
             for call in page.get("calls", ()):
                 calls[json.loads(network.ask("Tasks/Result", {"id": call["id"], "timeout": WAIT * 1000}, WAIT)["result"])].append(call["id"])
         for n, (status, body) in enumerate(responses):
