@@ -26,18 +26,20 @@ const (
 
 type EvaluateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The expression. If empty, the response has only the variables.
+	// The CEL expression. To list the variables without evaluating anything, leave it empty.
 	Expression string `protobuf:"bytes,1,opt,name=expression,proto3" json:"expression,omitempty"`
-	// The key that the expression is written for: `value` (the default), `if`, `over`, `filter` or
-	// `template`.
+	// The key under which the expression would appear in a workflow definition: `value` (the
+	// default), `if`, `over`, `filter` or `template`.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// The ID of a workflow, or of a call of a saved workflow, whose values the expression reads.
+	// The ID of an existing workflow that supplies the values of the variables. The ID of a call to a
+	// saved workflow also works.
 	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
-	// The path of a part in that workflow, which selects `prev` and `item`. A `*` selects the first
-	// member of a map. If empty, `prev` is the workflow's input.
+	// The path of a part in that workflow. The variables `prev` and `item` get the values that they
+	// had at this part. In the path, `*` stands for the first member of a map. If the path is empty,
+	// `prev` is the workflow's input.
 	Path string `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`
-	// Values as JSON, which replace those of the run. The keys are `input`, `prev`, `item` and
-	// `steps.NAME`.
+	// JSON values for variables, which override the values from the workflow. The keys are `input`,
+	// `prev`, `item` and `steps.NAME`.
 	Variables map[string]string `protobuf:"bytes,5,rep,name=variables,proto3" json:"variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// If true, the response includes the variables.
 	ListVariables bool `protobuf:"varint,6,opt,name=list_variables,json=listVariables,proto3" json:"list_variables,omitempty"`
@@ -123,8 +125,9 @@ type EvaluateResponse struct {
 	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
 	// Why the expression is invalid or has failed.
 	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	// The position of that error in the expression, as in Location.
-	Line   uint32 `protobuf:"varint,3,opt,name=line,proto3" json:"line,omitempty"`
+	// The line of the error within the expression, starting at 1, or 0 if unknown.
+	Line uint32 `protobuf:"varint,3,opt,name=line,proto3" json:"line,omitempty"`
+	// The column of the error, starting at 1, or 0 if unknown.
 	Column uint32 `protobuf:"varint,4,opt,name=column,proto3" json:"column,omitempty"`
 	// The available variables as JSON, with the same keys as in the request. A variable that is larger
 	// than 256 KiB has an empty value.
@@ -299,7 +302,8 @@ func (x *ConvertResponse) GetYaml() string {
 
 type GetWorkflowRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The workflow's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Returns only the part at this path. If empty, returns the whole workflow.
 	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
 	// If true, includes all of the workflow's calls, its arguments and its result.
@@ -362,7 +366,7 @@ func (x *GetWorkflowRequest) GetSteps() bool {
 // A workflow and its tree of parts.
 type WorkflowInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The workflow's call. Unset if the workflow was only validated.
+	// The workflow's state, in the same form as a call's. Unset in a response from Check.
 	Call *CallInfo `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	// The tree as human-readable lines.
 	Lines []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
@@ -435,22 +439,24 @@ func (x *WorkflowInfo) GetSteps() []*PartInfo {
 // A part of a workflow and its state.
 type PartInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Path  string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// The part's position in the tree, such as `1.0`.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	// One of `run`, `pipeline`, `parallel`, `map`, `sleep`, `event`, `switch`, `value`, `filter` or
 	// `template`.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	// The socket of a step, or of a map over a single step.
+	// For a step, the socket that it calls. Also set for a map that runs a single step for each
+	// element.
 	Socket string `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`
-	// The part's state. Empty if the part contains other parts, has started and is not known to have
-	// finished.
+	// The part's state. For a part that contains other parts, this field is empty from when the part
+	// starts until it is known to have finished.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
 	// The ID of a step's call. Empty if there is no call.
 	Call string `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
 	// For a map, the number of members in each state. The keys include `taken over` (reused) and `to
 	// come` (pending).
 	Counts map[string]uint32 `protobuf:"bytes,6,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// For a switch that has chosen, the last element of the branch's path, or `none` if no branch
-	// matched.
+	// For a switch, the branch that it chose, such as `0` or `else`. The value is `none` if no branch
+	// matched, and empty until the switch has chosen.
 	Branch        string `protobuf:"bytes,110,opt,name=branch,proto3" json:"branch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -844,11 +850,11 @@ type RerunRequest struct {
 	// The new workflow's idempotency key. If empty, the server generates one.
 	Key   string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
 	Owner string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
-	// If true, steps run the code version that the original workflow was submitted for, instead of
-	// the current version.
+	// If true, the rerun uses the same code as the original workflow, instead of the code that is
+	// deployed now.
 	SameCode bool `protobuf:"varint,6,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"`
-	// For a durable call, repeats the requests from this turn on. If 0, repeats the request whose
-	// failure ended the call.
+	// For a durable call, a turn number. The child calls of this turn and all later turns run again.
+	// If 0, the rerun repeats the child call that made the durable call fail.
 	FromTurn      uint32 `protobuf:"varint,7,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -934,9 +940,10 @@ func (x *RerunRequest) GetFromTurn() uint32 {
 }
 
 type SteerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the workflow or durable call.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Owner         string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -987,8 +994,10 @@ func (x *SteerRequest) GetOwner() string {
 
 type AnswerRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Event string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// The ID of the workflow or durable call.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The event's name.
+	Event string `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
 	// The path of the waiting part. Required if several parts are waiting for the same event.
 	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
 	// The answer as JSON. Defaults to `null`.
@@ -1192,8 +1201,8 @@ type ProcessorDemand struct {
 	Runnable int64 `protobuf:"varint,3,opt,name=runnable,proto3" json:"runnable,omitempty"`
 	// The number of slots that hold calls.
 	Running int64 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	// The number of slots that the calls need, up to the processor's concurrency. It is the highest
-	// value of the last 60 seconds, and at least `minSlots`.
+	// The number of slots that the processor's calls needed at their peak in the last 60 seconds. The
+	// value is at least the processor's `minSlots`, and at most its `concurrency`.
 	Wanted int32 `protobuf:"varint,5,opt,name=wanted,proto3" json:"wanted,omitempty"`
 	// The number of slots that are placed on nodes.
 	Placed int32 `protobuf:"varint,6,opt,name=placed,proto3" json:"placed,omitempty"`
@@ -1311,13 +1320,14 @@ func (x *ProcessorDemand) GetTarget() int32 {
 	return 0
 }
 
-// The resources that a scheduler's processors need, and those that its nodes offer. The keys are
-// `cpu`, `memory` (in bytes) and the names of resources such as `gpu`.
+// The demand and capacity of a scheduler (a pool of nodes). In both maps, the keys are `cpu`,
+// `memory` (in bytes) and the names of resources such as `gpu`.
 type SchedulerDemand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The scheduler's name.
 	Scheduler string `protobuf:"bytes,1,opt,name=scheduler,proto3" json:"scheduler,omitempty"`
-	// The resources of the wanted slots, within the quotas.
+	// The resources needed to give each of the scheduler's processors its `wanted` slots, as far as
+	// quotas allow.
 	Demand map[string]float64 `protobuf:"bytes,2,rep,name=demand,proto3" json:"demand,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// The resources of the nodes that are up and not drained.
 	Capacity map[string]float64 `protobuf:"bytes,3,rep,name=capacity,proto3" json:"capacity,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
@@ -1398,8 +1408,7 @@ type QueryMetricsRequest struct {
 	// The length of each point's interval, in seconds. If 0, the server chooses a step that results
 	// in about 120 points or fewer.
 	Step int32 `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`
-	// Selects up to this many of the sockets with the most calls, instead of `sockets`. The maximum
-	// is 100.
+	// Selects the N sockets with the most calls, where N is at most 100. Use instead of `sockets`.
 	Busiest       int32 `protobuf:"varint,5,opt,name=busiest,proto3" json:"busiest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1561,7 +1570,7 @@ type MetricSeries struct {
 	Points []*MetricPoint `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
 	// The metrics of the whole range.
 	Summary *MetricPoint `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
-	// The number of calls that are queued now, without delayed and suspended calls.
+	// The number of calls that are queued now, excluding delayed and suspended calls.
 	Queued int64 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
 	// The number of calls that are running now.
 	Running       int64 `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
@@ -1648,8 +1657,8 @@ type MetricPoint struct {
 	// The duration of the last attempt of each call that succeeded or failed. For workflows and
 	// durable calls, this is the total elapsed time. Unset if there is no such call.
 	Duration *Latency `protobuf:"bytes,7,opt,name=duration,proto3" json:"duration,omitempty"`
-	// The time from when a call was due until its first attempt started, for the calls that started in
-	// this interval. Unset if no call started.
+	// How long calls waited between becoming due and starting their first attempt. It covers the
+	// calls that started in this interval, and is unset if there were none.
 	QueueTime     *Latency `protobuf:"bytes,8,opt,name=queue_time,json=queueTime,proto3" json:"queue_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1884,12 +1893,12 @@ func (x *GetHealthRequest) GetRows() int32 {
 
 type HealthReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The sockets in the order of the request. If the request names none, they are sorted by state
-	// (failing, backlog, paused, healthy) and then by their number of recent calls.
+	// The sockets, in request order. If the request lists no sockets, the response is sorted by state
+	// (failing, backlog, paused, healthy), and then by the number of recent calls.
 	Sockets []*SocketHealth `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"`
-	// The number of failing sockets, including those beyond `rows`.
+	// The number of failing sockets, including any that were omitted because of `rows`.
 	Failing int32 `protobuf:"varint,2,opt,name=failing,proto3" json:"failing,omitempty"`
-	// The number of sockets with a backlog, including those beyond `rows`.
+	// The number of sockets with a backlog, including any that were omitted because of `rows`.
 	Backlog       int32 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1954,7 +1963,7 @@ type SocketHealth struct {
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// Why the socket is failing, has a backlog or is paused, as a phrase for people to read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The number of calls that completed in the last 15 minutes, without cancelled calls.
+	// The number of calls that completed in the last 15 minutes, excluding cancelled calls.
 	Completed int64 `protobuf:"varint,4,opt,name=completed,proto3" json:"completed,omitempty"`
 	// The number of those calls that failed or expired.
 	Failed  int64 `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
@@ -2054,12 +2063,14 @@ func (x *SocketHealth) GetOldestWait() int64 {
 
 type ListMailboxesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The socket's name or ID. The methods of a class share their mailboxes.
+	// The socket's name or ID. For an actor class, use the socket of any method, because all methods
+	// share the same mailboxes.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
 	// Returns only this key.
 	Key *string `protobuf:"bytes,2,opt,name=key,proto3,oneof" json:"key,omitempty"`
 	// The page size. The default is 100 and the maximum is 1,000.
-	Rows          int32  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows int32 `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2180,7 +2191,7 @@ func (x *ListMailboxesResponse) GetNextPageToken() string {
 type Mailbox struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Key   string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// The number of calls that have not started, without delayed calls and followers.
+	// The number of calls that have not started, excluding delayed calls and followers.
 	Waiting int64 `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// The number of calls that have started and not ended, including those that are suspended or
 	// waiting for a retry.
@@ -2189,11 +2200,12 @@ type Mailbox struct {
 	Next string `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
 	// When that call was received, in Unix microseconds.
 	Since int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
-	// Why that call is waiting: `key_limit`, `key_rate`, `key_paused`, `debounce` or `turn`.
+	// Why that call is waiting: `key_limit`, `key_rate`, `key_paused`, `debounce`, or `turn` (other
+	// calls are ahead of it).
 	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	// When the wait will end, in Unix microseconds, if known.
 	Until int64 `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"`
-	// The IDs of up to 64 started calls.
+	// The IDs of up to 64 of the calls that `running` counts.
 	Holders []string `protobuf:"bytes,8,rep,name=holders,proto3" json:"holders,omitempty"`
 	// The concurrency that applies to this key. If 0, there is no limit.
 	Concurrency int32 `protobuf:"varint,9,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
@@ -2422,9 +2434,11 @@ type ListActorsRequest struct {
 	// The class, as `PROCESSOR.CLASS`.
 	Class string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	// The page size. The default is 100 and the maximum is 1,000.
-	Rows      int32  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows int32 `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// If true, includes each actor's state. A page then ends after 1 MiB.
+	// If true, includes each actor's state. A page is then limited to about 1 MiB, so it can have
+	// fewer actors than `rows`.
 	State         bool `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2611,12 +2625,14 @@ type SetActorRequest struct {
 	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
 	// The new state, as a JSON object.
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	// The tag that the caller last read. The request fails with CONFLICT if the tag has changed.
+	// The actor's `tag` when you last read its state. If the state has been written since then, the
+	// request fails with CONFLICT.
 	ExpectTag *string `protobuf:"bytes,4,opt,name=expect_tag,json=expectTag,proto3,oneof" json:"expect_tag,omitempty"`
-	// Only for Celery result stores. If set, `state` has one attribute, which is added to the current
-	// state unless that state already has it. Such additions do not conflict with each other. The
-	// request fails with CONFLICT if the current state is missing, was replaced after `expect_tag` was
-	// read, or already has this number of attributes.
+	// Used only by Celery result stores. If set, the request adds one attribute to the actor's state
+	// instead of replacing the state, and this field is the maximum number of attributes. `state`
+	// must contain only the new attribute. If the attribute already exists, nothing changes. The
+	// request fails with CONFLICT if the actor's state is missing, is at the maximum, or was replaced
+	// after you read `expectTag`. Other additions do not cause a conflict.
 	AddUpTo       uint32 `protobuf:"varint,5,opt,name=add_up_to,json=addUpTo,proto3" json:"add_up_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2692,7 +2708,8 @@ type DeleteActorRequest struct {
 	// The class, as `PROCESSOR.CLASS`.
 	Class   string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
-	// The tag that the caller last read. The request fails with CONFLICT if the tag has changed.
+	// The actor's `tag` when you last read its state. If the state has been written since then, the
+	// request fails with CONFLICT.
 	ExpectTag     *string `protobuf:"bytes,3,opt,name=expect_tag,json=expectTag,proto3,oneof" json:"expect_tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2761,7 +2778,8 @@ type ActorInfo struct {
 	Tag string `protobuf:"bytes,4,opt,name=tag,proto3" json:"tag,omitempty"`
 	// When the state was last written, in Unix microseconds.
 	Updated int64 `protobuf:"varint,5,opt,name=updated,proto3" json:"updated,omitempty"`
-	// When the state expires unless the actor is called, in Unix microseconds, or 0 if it does not.
+	// When the state will be deleted if the actor receives no more calls, in Unix microseconds. 0 if
+	// the state never expires.
 	Expires int64 `protobuf:"varint,6,opt,name=expires,proto3" json:"expires,omitempty"`
 	// The name of the node that last wrote the state.
 	Node string `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
@@ -2874,7 +2892,7 @@ func (x *ActorInfo) GetReminders() []*ReminderInfo {
 	return nil
 }
 
-// A pending reminder of an actor.
+// A reminder, which is a future call that an actor has scheduled to one of its own methods.
 type ReminderInfo struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Method string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
@@ -2948,11 +2966,12 @@ func (x *ReminderInfo) GetEvery() int64 {
 
 type GetJournalRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The durable call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The first turn to return. Turns are numbered from 1.
 	FromTurn uint32 `protobuf:"varint,2,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
-	// The maximum number of turns. The default and maximum are 1,000, and a page ends after 1 MiB. If
-	// negative, no turns are returned.
+	// The maximum number of turns to return. The default and maximum are 1,000. A page is also
+	// limited to about 1 MiB. If negative, no turns are returned.
 	Rows          int32 `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3011,8 +3030,9 @@ func (x *GetJournalRequest) GetRows() int32 {
 
 type UpgradeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Owner string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The durable call's ID.
+	Id    string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
 	// How long to wait for the replay, in milliseconds. If 0, waits until the client disconnects.
 	Timeout       int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3070,7 +3090,8 @@ func (x *UpgradeRequest) GetTimeout() int64 {
 	return 0
 }
 
-// The status of a durable call, and a page of the turns of its current round.
+// The status of a durable call, and one page of the turns in its journal. If the function has
+// restarted itself with `continue_as_new`, the journal begins at the latest restart.
 type Journal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Call  *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
@@ -3079,33 +3100,34 @@ type Journal struct {
 	NextTurn uint32 `protobuf:"varint,3,opt,name=next_turn,json=nextTurn,proto3" json:"next_turn,omitempty"`
 	// The number of committed turns.
 	TotalTurns uint32 `protobuf:"varint,4,opt,name=total_turns,json=totalTurns,proto3" json:"total_turns,omitempty"`
-	// The number of times that the call has continued as new.
+	// The number of times that the function has restarted itself with `continue_as_new`.
 	Round uint32 `protobuf:"varint,5,opt,name=round,proto3" json:"round,omitempty"`
-	// The pinned commit. Empty before the first turn.
+	// The commit that the call runs, even if newer code has been deployed. Empty before the first
+	// turn.
 	Commit string `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
 	// The interpreter that ran the first turn, such as `python 3.11`.
 	Runtime string `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`
-	// The number of turns, requests and inputs. The limit is 50,000.
+	// The number of journal entries. Each turn, request and input is one entry. The limit is 50,000.
 	Entries uint32 `protobuf:"varint,8,opt,name=entries,proto3" json:"entries,omitempty"`
 	// The journal's size in bytes. The limit is 64 MiB.
 	Size uint64 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
-	// When the function's first timer fires, in Unix microseconds, or 0 if it has none.
+	// When the function's next timer fires, in Unix microseconds, or 0 if it has no timer.
 	Deadline int64 `protobuf:"varint,10,opt,name=deadline,proto3" json:"deadline,omitempty"`
-	// The inputs that no committed turn has received yet, up to 256.
+	// Up to 256 inputs that have arrived, but that the function has not finished processing.
 	Pending []*TurnInput `protobuf:"bytes,11,rep,name=pending,proto3" json:"pending,omitempty"`
-	// The number of answers that the function has not asked for yet.
+	// The number of answers to events that the function has not waited for yet.
 	UnreadEvents uint32 `protobuf:"varint,12,opt,name=unread_events,json=unreadEvents,proto3" json:"unread_events,omitempty"`
-	// The number of children that have not ended.
+	// The number of unfinished calls that the function has submitted.
 	OpenChildren uint32 `protobuf:"varint,13,opt,name=open_children,json=openChildren,proto3" json:"open_children,omitempty"`
-	// Whether the call has been asked to cancel.
+	// Whether cancellation of the call has been requested.
 	Cancelling bool `protobuf:"varint,14,opt,name=cancelling,proto3" json:"cancelling,omitempty"`
 	// Whether an upgrade is waiting for its replay.
 	Upgrading bool `protobuf:"varint,15,opt,name=upgrading,proto3" json:"upgrading,omitempty"`
 	// Why the last upgrade failed. Empty if it succeeded.
 	UpgradeError string `protobuf:"bytes,16,opt,name=upgrade_error,json=upgradeError,proto3" json:"upgrade_error,omitempty"`
-	// The ID of the call that this one reruns.
+	// If this call is a rerun, the ID of the original call.
 	RerunOf string `protobuf:"bytes,17,opt,name=rerun_of,json=rerunOf,proto3" json:"rerun_of,omitempty"`
-	// The ID of the latest call that reruns this one.
+	// If this call has been rerun, the ID of the latest rerun.
 	Again         string `protobuf:"bytes,18,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3269,7 +3291,8 @@ func (x *Journal) GetAgain() string {
 
 type ItemsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The offset of the first item to return. Items are numbered from 0.
 	Offset uint64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	// How long to wait, in milliseconds. The default and maximum are 20 seconds.
@@ -3392,8 +3415,8 @@ func (x *ItemsResponse) GetEnded() bool {
 	return false
 }
 
-// A position in a Raft group's log. Pass it in a read request to ensure that the read reflects the
-// write at that position.
+// The position of a write in a Raft group's log. To make sure that a read includes the write, pass
+// the position in the read request's `after` field.
 type Position struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -3460,16 +3483,21 @@ type RunRequest struct {
 	// The idempotency key. If empty, the server generates one.
 	Id string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"`
 	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
-	Timeout  int64  `protobuf:"varint,6,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	Priority int32  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner    string `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
+	Timeout int64 `protobuf:"varint,6,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// Calls with a higher priority run first.
+	Priority int32 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The user to record as the owner. Defaults to the caller.
+	Owner string `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The tracking ID of the run that the call belongs to. If empty, the call starts its own run.
 	Tracking string `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	// If true, waits for capacity when the mailbox is full instead of returning an error.
 	WaitFull bool `protobuf:"varint,10,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
-	// If true, the single named argument is delivered to the socket's gate.
+	// If true, the request supplies one argument to the socket's gate instead of creating a call. The
+	// request must have exactly one named argument.
 	ToGate bool `protobuf:"varint,11,opt,name=to_gate,json=toGate,proto3" json:"to_gate,omitempty"`
-	// A workflow tree as JSON (see messages/tree). Use instead of `socket`. The workflow receives
-	// `data` as a single input value, without unpacking. If `data` is unset, it has no input.
+	// A workflow definition as JSON, in the format of `messages/tree/DESIGN.md`. Use instead of
+	// `socket`. The workflow's input is `data`, which is not unpacked into arguments. If `data` is
+	// unset, the workflow has no input.
 	Workflow string `protobuf:"bytes,12,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	// The keys of `named`, in the order in which a function with `**kwargs` should receive them.
 	Order []string `protobuf:"bytes,13,rep,name=order,proto3" json:"order,omitempty"`
@@ -3642,10 +3670,10 @@ type SubmitResponse struct {
 	// Whether the idempotency key had already been used.
 	Duplicate bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	Position  *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	// Whether the call has completed and its record has been deleted.
+	// Whether this request repeats an earlier call that has completed and is no longer stored.
 	Dropped bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
-	// For a rerun, a human-readable warning that the original workflow's dead letter remains, or that
-	// the saved workflow now has a different tree.
+	// For a rerun, a warning to show to the user. It is set if the original workflow's dead letter
+	// was not removed, or if the saved workflow has changed since the original ran.
 	Warning       string `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3729,9 +3757,11 @@ type SubmitBatchRequest struct {
 	// One JSON value for each call, unpacked like RunRequest.data.
 	Data []string `protobuf:"bytes,2,rep,name=data,proto3" json:"data,omitempty"`
 	// The batch's idempotency key.
-	Id       string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
-	Priority int32  `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner    string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	// Calls with a higher priority run first.
+	Priority int32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The user to record as the owner. Defaults to the caller.
+	Owner string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
 	// If true, waits until the mailbox has capacity for the whole batch instead of returning an
 	// error.
 	WaitFull bool `protobuf:"varint,6,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
@@ -3869,11 +3899,13 @@ func (x *SubmitBatchRequest) GetTags() []string {
 type SubmitBatchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ID of the first call. The other calls have consecutive IDs.
-	First     string    `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
-	Count     uint32    `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	First string `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Count uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// Whether the request's idempotency key had already been used.
 	Duplicate bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	Position  *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	// Whether all calls of the batch have completed and their records have been deleted.
+	// Whether this request repeats an earlier batch whose calls have all completed and are no longer
+	// stored.
 	Dropped       bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4105,9 +4137,9 @@ func (x *SendResponse) GetResults() []*SendResult {
 	return nil
 }
 
-// The outcome of one item, which has an ID, has an error or was skipped. After an error, later
-// items for the same socket are skipped, unless the error is the permanent rejection of a `run`
-// item.
+// The outcome of one item: an ID, an error, or `skipped`. If an item fails, later items for the
+// same socket are skipped, so that you can resend them in order. The exception is a `run` item that
+// is rejected permanently, which does not affect later items.
 type SendResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ID of the call, or of the first call of a batch.
@@ -4416,9 +4448,11 @@ type PublishRequest struct {
 	// The arguments as JSON, unpacked like RunRequest.data.
 	Data *string `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`
 	// The idempotency key. If empty, the server generates one.
-	Id       string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
-	Priority int32  `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
-	Owner    string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	Id string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
+	// Calls with a higher priority run first.
+	Priority int32 `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The user to record as the owner. Defaults to the caller.
+	Owner string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	// If true, waits for capacity when a mailbox is full instead of returning an error.
 	WaitFull bool `protobuf:"varint,7,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
 	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
@@ -4515,7 +4549,7 @@ func (x *PublishRequest) GetTimeout() int64 {
 
 type PublishResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The ID of the publish, which is also the tracking ID of its calls.
+	// The ID of the published message, which is also the tracking ID of its calls.
 	Id    string           `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Calls []*PublishedCall `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
 	// Whether the idempotency key had already been used.
@@ -4583,7 +4617,7 @@ func (x *PublishResponse) GetPosition() *Position {
 	return nil
 }
 
-// The call that a publish created for one socket.
+// The call that a published message created for one socket.
 type PublishedCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name.
@@ -4787,16 +4821,18 @@ type Gate struct {
 	Gated bool `protobuf:"varint,2,opt,name=gated,proto3" json:"gated,omitempty"`
 	// The gate's inputs, in the order of the function's arguments. If the socket has `wait` set, they
 	// are in the order of the plugs.
-	Inputs    []*GateInput `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
-	Correlate string       `protobuf:"bytes,4,opt,name=correlate,proto3" json:"correlate,omitempty"`
-	Overflow  string       `protobuf:"bytes,5,opt,name=overflow,proto3" json:"overflow,omitempty"`
+	Inputs []*GateInput `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	// The socket's `correlate` setting.
+	Correlate string `protobuf:"bytes,4,opt,name=correlate,proto3" json:"correlate,omitempty"`
+	// The socket's `overflow` setting.
+	Overflow string `protobuf:"bytes,5,opt,name=overflow,proto3" json:"overflow,omitempty"`
 	// The maximum number of messages that each input can hold.
 	Limit int64 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Whether the gate is applying backpressure to the sockets that feed it. If `overflow` is
-	// `dead_letter`, whether an input has reached its limit.
+	// Whether the gate is full. A full gate makes the upstream sockets wait, unless `overflow` is
+	// `dead_letter`. With that setting, this field only reports that an input has reached its limit.
 	Full bool `protobuf:"varint,7,opt,name=full,proto3" json:"full,omitempty"`
-	// A suggested fix if the gate is deadlocked, and otherwise empty. A gate is deadlocked when it
-	// joins messages by run but is full of messages from different runs.
+	// A suggested fix if the gate is deadlocked, and otherwise empty. A deadlock occurs when the gate
+	// needs all arguments to come from the same run, but is full of messages from different runs.
 	Stuck         string `protobuf:"bytes,8,opt,name=stuck,proto3" json:"stuck,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4898,7 +4934,8 @@ type GateInput struct {
 	Waiting int64 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// The first few waiting messages, without their values, starting with the next to be consumed.
 	Oldest []*Arrival `protobuf:"bytes,4,rep,name=oldest,proto3" json:"oldest,omitempty"`
-	// Inputs with the same number are joined by run. If 0, the input supplies its oldest message.
+	// Groups the inputs. Inputs with the same number must get their values from the same run. If 0,
+	// the gate uses this input's oldest message, regardless of its run.
 	Run           uint32 `protobuf:"varint,5,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4971,7 +5008,8 @@ func (x *GateInput) GetRun() uint32 {
 
 type ResultRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
 	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5151,14 +5189,18 @@ func (x *ResultsResponse) GetCalls() []*CallInfo {
 
 type GetCallRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// If true, includes the call's arguments.
-	Arguments bool      `protobuf:"varint,2,opt,name=arguments,proto3" json:"arguments,omitempty"`
-	After     *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	Arguments bool `protobuf:"varint,2,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	// The `position` from the response to an earlier write. If set, this read includes the effect of
+	// that write.
+	After *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	// If true, includes the call's progress, which is fetched from the node that runs it.
 	Progress bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
-	// If true, `awaits` also includes the events of workflows returned by the call or its steps. The
-	// paths of those events start with the step's path.
+	// If true, the response's `awaits` also lists the events of nested workflows. A nested workflow
+	// is one that the call's function, or a step's function, returned. The path of an event inside a
+	// step starts with that step's path.
 	Inner         bool `protobuf:"varint,5,opt,name=inner,proto3" json:"inner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5230,10 +5272,12 @@ func (x *GetCallRequest) GetInner() bool {
 }
 
 type CancelCallRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Reason string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// If true, ends a durable call and its open children immediately, without compensation.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call's ID.
+	Id     string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If true, a durable call and its unfinished child calls are cancelled immediately. The function
+	// gets no chance to undo its work.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5295,7 +5339,8 @@ type CancelCallsRequest struct {
 	// The IDs of up to 256 calls.
 	Ids    []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
 	Reason string   `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// If true, ends a durable call and its open children immediately, without compensation.
+	// If true, a durable call and its unfinished child calls are cancelled immediately. The function
+	// gets no chance to undo its work.
 	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	// Cancels up to 256 unfinished calls that have all of these tags, each as `KEY=VALUE`. Use instead
 	// of `ids`.
@@ -5485,33 +5530,47 @@ type CallInfo struct {
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Socket string                 `protobuf:"bytes,3,opt,name=socket,proto3" json:"socket,omitempty"`
-	State  string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	Owner  string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The call's state, such as `queued` or `running`. A completed call is `finished`, `failed`,
+	// `cancelled` or `expired`.
+	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	Owner string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
 	// When the call was received, in Unix microseconds, or 0 if it has not been received yet.
 	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
-	// When the current or final attempt started, or 0 while the call is waiting.
-	Started     int64  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`
-	Finished    int64  `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
-	Lastupdated int64  `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
-	Tracking    string `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Parent      string `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`
-	Taskparent  string `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
-	Flowparent  string `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	// The number of leases granted, including any that were revoked before the attempt started.
+	// When the current or final attempt started, in Unix microseconds, or 0 while the call is
+	// waiting.
+	Started int64 `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`
+	// When the call completed, in Unix microseconds, or 0 if it has not completed.
+	Finished    int64 `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
+	Lastupdated int64 `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
+	// The tracking ID, which all calls of a run share.
+	Tracking string `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// The ID of the call that caused this call.
+	Parent string `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`
+	// For a workflow step, the ID of the call that produced the step's input.
+	Taskparent string `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
+	// For a workflow step, the workflow's ID.
+	Flowparent string `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
+	// How many times the call was assigned to a slot. This includes assignments that were withdrawn
+	// before the function started.
 	Attempts uint32 `protobuf:"varint,14,opt,name=attempts,proto3" json:"attempts,omitempty"`
 	// The result as JSON.
 	Result *string  `protobuf:"bytes,15,opt,name=result,proto3,oneof" json:"result,omitempty"`
 	Error  *Failure `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
+	// The call's history.
 	Events []*Event `protobuf:"bytes,17,rep,name=events,proto3" json:"events,omitempty"`
 	// What the call is waiting for.
 	Waiting   string     `protobuf:"bytes,18,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Arguments *Arguments `protobuf:"bytes,19,opt,name=arguments,proto3" json:"arguments,omitempty"`
-	Log       string     `protobuf:"bytes,20,opt,name=log,proto3" json:"log,omitempty"`
-	Commit    string     `protobuf:"bytes,21,opt,name=commit,proto3" json:"commit,omitempty"`
-	Node      string     `protobuf:"bytes,22,opt,name=node,proto3" json:"node,omitempty"`
-	Priority  int32      `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"`
-	Position  *Position  `protobuf:"bytes,24,opt,name=position,proto3" json:"position,omitempty"`
-	Duplicate bool       `protobuf:"varint,25,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	// The output that the function printed.
+	Log string `protobuf:"bytes,20,opt,name=log,proto3" json:"log,omitempty"`
+	// The commit of the code that ran.
+	Commit string `protobuf:"bytes,21,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The name of the node that ran the call.
+	Node     string    `protobuf:"bytes,22,opt,name=node,proto3" json:"node,omitempty"`
+	Priority int32     `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"`
+	Position *Position `protobuf:"bytes,24,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the request's idempotency key had already been used.
+	Duplicate bool `protobuf:"varint,25,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	// The number of attempts that raised an exception or timed out. An attempt that returned a result
 	// is not counted.
 	Tries uint32 `protobuf:"varint,26,opt,name=tries,proto3" json:"tries,omitempty"`
@@ -5523,12 +5582,13 @@ type CallInfo struct {
 	Output *string `protobuf:"bytes,29,opt,name=output,proto3,oneof" json:"output,omitempty"`
 	// The name of the plug that delivered the call.
 	Plug string `protobuf:"bytes,30,opt,name=plug,proto3" json:"plug,omitempty"`
-	// The parents of a call that was created at a gate.
+	// For a call that a gate created, the IDs of the calls that supplied its arguments.
 	Parents []string `protobuf:"bytes,31,rep,name=parents,proto3" json:"parents,omitempty"`
-	// For a message at a gate, the call that consumed it. For an earlier round of a loop, the call
-	// that has the result.
+	// The ID of another call that provides this call's result. For a message at a gate, it is the
+	// call that used the message as an argument. It is also set for the earlier rounds of a workflow
+	// loop.
 	Joined string `protobuf:"bytes,32,opt,name=joined,proto3" json:"joined,omitempty"`
-	// The routing key of a publish and of the calls that it created.
+	// For a published message or one of its calls, the message's routing key.
 	RoutingKey string `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
 	// The size in bytes of a result that is too large to include in a list. Use Result to fetch it.
 	ResultSize uint64 `protobuf:"varint,56,opt,name=result_size,json=resultSize,proto3" json:"result_size,omitempty"`
@@ -5538,26 +5598,30 @@ type CallInfo struct {
 	CatchUp bool `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	// For a workflow step, the path of its part. Empty for the root and for calls that are not steps.
 	Path string `protobuf:"bytes,60,opt,name=path,proto3" json:"path,omitempty"`
-	// The workflow that the function returned. The call completes with that workflow's outcome.
+	// If the function returned a workflow, that workflow's ID. The workflow's result or error becomes
+	// the call's.
 	Workflow string `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	// For a workflow, the events that it is waiting for.
 	Awaits []*Awaited `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`
-	// For a workflow, the ID of the latest workflow or call that reruns it. Set only when arguments
-	// are requested.
+	// For a workflow that has been rerun, the ID of the latest rerun. Set only if the request sets
+	// `arguments`.
 	Again string `protobuf:"bytes,68,opt,name=again,proto3" json:"again,omitempty"`
-	// The progress that the running function last reported. For a workflow, the numbers of completed
-	// and known steps. Both are set only when requested. A call whose attempt has ended has the last
-	// report of that attempt, if the report had a message or data.
+	// For a running function, its latest progress report. For a workflow, the number of completed
+	// steps out of the steps known so far. In both cases, the request must set `progress`. After an
+	// attempt has ended, its last report is available only if that report had a message or data.
 	Progress *Progress `protobuf:"bytes,65,opt,name=progress,proto3" json:"progress,omitempty"`
-	// Whether the call is a workflow. Its only argument is then the tree (see messages/tree).
+	// Whether this record describes a workflow. If so, its only argument is the workflow's
+	// definition.
 	IsWorkflow bool `protobuf:"varint,66,opt,name=is_workflow,json=isWorkflow,proto3" json:"is_workflow,omitempty"`
-	// The loop round, starting at 1. Set for a workflow that a function returned, and for its last
-	// step.
+	// The iteration of a workflow loop, starting at 1. A loop is a function that returns a workflow
+	// whose last step calls the function again. The field is set on each returned workflow and on its
+	// last step.
 	Round uint32 `protobuf:"varint,67,opt,name=round,proto3" json:"round,omitempty"`
 	// The ID of the call's trace. Empty if the call arrived without a trace and this node does not
 	// export traces.
 	TraceId string `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
-	// Why the call is in no mailbox: `delayed`, `follower` or `suspended`. Empty otherwise.
+	// Why the call is waiting outside its mailbox: `delayed` (it is not due yet), `follower` (it will
+	// share another call's outcome) or `suspended` (a durable function is waiting). Empty otherwise.
 	Held string `protobuf:"bytes,80,opt,name=held,proto3" json:"held,omitempty"`
 	// For a delayed call, when it is or was due, in Unix microseconds.
 	NotBefore int64        `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
@@ -5566,7 +5630,7 @@ type CallInfo struct {
 	MailboxKey string `protobuf:"bytes,83,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
 	// For a follower, the ID of the call whose outcome it shares.
 	Leader string `protobuf:"bytes,84,opt,name=leader,proto3" json:"leader,omitempty"`
-	// The number of items that a generator has committed.
+	// For a generator, the number of yielded values that have been stored.
 	Items uint64 `protobuf:"varint,85,opt,name=items,proto3" json:"items,omitempty"`
 	// Why a durable call cannot continue. Empty unless it is stalled.
 	Stalled string `protobuf:"bytes,86,opt,name=stalled,proto3" json:"stalled,omitempty"`
@@ -5579,8 +5643,8 @@ type CallInfo struct {
 	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
 	// For a running call, the number of retries that its settings allow.
 	MaxRetries int32 `protobuf:"varint,111,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"`
-	// Whether the call only evaluates the expressions of the workflow part at `path`: the arguments of
-	// a step, the list of a map or the conditions of a switch.
+	// Whether Flow created this call to evaluate expressions for the workflow part at `path`. Such a
+	// call computes a step's arguments, a map's list or a switch's conditions.
 	Hidden bool `protobuf:"varint,210,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	// The artifacts of the last attempt, as a JSON object that maps names to blob handles.
 	Artifacts     string `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`
@@ -6027,7 +6091,8 @@ type ListDeadRequest struct {
 	// Lists only dead letters that failed at or after this time, in Unix microseconds.
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	// The page size. The default is 10 and the maximum is 256.
-	Rows          int32  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows int32 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6775,12 +6840,17 @@ func (x *DropDeadResponse) GetDropped() []string {
 }
 
 type ListCallsRequest struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Socket     string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	States     []string               `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
-	Unfinished bool                   `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
-	Ascend     bool                   `protobuf:"varint,4,opt,name=ascend,proto3" json:"ascend,omitempty"`
-	Tracking   string                 `protobuf:"bytes,5,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Filters by socket name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// Selects only calls in one of these states.
+	States []string `protobuf:"bytes,2,rep,name=states,proto3" json:"states,omitempty"`
+	// If true, selects only calls that have not completed.
+	Unfinished bool `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// If true, lists the oldest calls first.
+	Ascend bool `protobuf:"varint,4,opt,name=ascend,proto3" json:"ascend,omitempty"`
+	// Selects only the calls with this tracking ID.
+	Tracking string `protobuf:"bytes,5,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	// The page size. The default is 10 and the maximum is 1,000.
 	Rows int32 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
 	// The page number, starting at 1.
@@ -6788,8 +6858,9 @@ type ListCallsRequest struct {
 	// The token of the page to return. Use instead of `page`.
 	PageToken string `protobuf:"bytes,8,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If true, includes results.
-	Results bool        `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`
-	After   []*Position `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
+	Results bool `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`
+	// The positions of earlier writes. If set, the list includes the effects of those writes.
+	After []*Position `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
 	// If true, lists only workflows instead of a socket's calls.
 	Workflows bool `protobuf:"varint,11,opt,name=workflows,proto3" json:"workflows,omitempty"`
 	// Set by nodes. A value sent by a client is ignored.
@@ -6798,11 +6869,12 @@ type ListCallsRequest struct {
 	Awaiting bool `protobuf:"varint,13,opt,name=awaiting,proto3" json:"awaiting,omitempty"`
 	// Lists only calls received since this time, in Unix microseconds.
 	Since int64 `protobuf:"varint,14,opt,name=since,proto3" json:"since,omitempty"`
-	// When listing newest first, starts with the calls received before this time, in Unix
-	// microseconds. If 0, starts with the newest call. `total` still counts later calls.
+	// Skips calls that were received at or after this time, in Unix microseconds. It applies only
+	// when listing newest first. `total` still includes the skipped calls. If 0, no calls are
+	// skipped.
 	Until int64 `protobuf:"varint,15,opt,name=until,proto3" json:"until,omitempty"`
-	// If true, the server may leave `total` at 0. Counting the calls of a run reads the run's whole
-	// index.
+	// If true, the server may skip counting the calls, and leave `total` at 0. This speeds up listing
+	// the calls of a large run.
 	NoTotal bool `protobuf:"varint,16,opt,name=no_total,json=noTotal,proto3" json:"no_total,omitempty"`
 	// Lists the calls of every socket or queue that has or had this name. Use instead of `socket`.
 	// With `workflows`, lists the workflows with this name.
@@ -6988,7 +7060,7 @@ func (x *ListCallsRequest) GetTags() []string {
 	return nil
 }
 
-// The calls that are visible to a user who lacks permission to read all calls.
+// A filter that limits a list to the calls that a user has permission to read. Only nodes set it.
 type Sight struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Calls owned by this user are visible.
@@ -6997,9 +7069,9 @@ type Sight struct {
 	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	// The IDs of sockets whose calls are all visible.
 	Sockets []string `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"`
-	// Replaces `owner` when a token or a revoked permission limits which of their own calls a user
-	// can read. Nodes of an earlier release ignore this field and `limitedSockets`, and so return
-	// fewer calls.
+	// Used instead of `owner` if the user may read only some of their own calls, because of a
+	// restricted token or a revoked permission. Nodes of an earlier release ignore this field and
+	// `limitedSockets`, so they return fewer calls.
 	LimitedOwner string `protobuf:"bytes,4,opt,name=limited_owner,json=limitedOwner,proto3" json:"limited_owner,omitempty"`
 	// The IDs of the sockets whose calls `limitedOwner` can read.
 	LimitedSockets []string `protobuf:"bytes,5,rep,name=limited_sockets,json=limitedSockets,proto3" json:"limited_sockets,omitempty"`
@@ -7073,16 +7145,19 @@ func (x *Sight) GetLimitedSockets() []string {
 }
 
 type ListCallsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Calls         []*CallInfo            `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
-	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	AsOf          []*Position            `protobuf:"bytes,4,rep,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Calls []*CallInfo            `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	// The number of matches on all pages.
+	Total int64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The log position at which each partition was read.
+	AsOf []*Position `protobuf:"bytes,4,rep,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
 	// The number of matching messages that are waiting at gates and are not calls yet. At most 1,000
 	// are counted in each partition.
 	AtGates int64 `protobuf:"varint,5,opt,name=at_gates,json=atGates,proto3" json:"at_gates,omitempty"`
-	// When listing a run's unfinished calls, the number of messages in transit to another partition,
-	// where they will become calls.
+	// The number of the run's messages that are on their way to another partition, and are not calls
+	// yet. Set only if the request has both `tracking` and `unfinished`.
 	UnderWay      int64 `protobuf:"varint,6,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7173,12 +7248,16 @@ type FindCallsRequest struct {
 	// Matches only calls received before this time, in Unix microseconds. Defaults to now.
 	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	// The socket's name or ID.
-	Socket     string   `protobuf:"bytes,5,opt,name=socket,proto3" json:"socket,omitempty"`
-	States     []string `protobuf:"bytes,6,rep,name=states,proto3" json:"states,omitempty"`
-	Unfinished bool     `protobuf:"varint,7,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
-	Tracking   string   `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	Socket string `protobuf:"bytes,5,opt,name=socket,proto3" json:"socket,omitempty"`
+	// Selects only calls in one of these states.
+	States []string `protobuf:"bytes,6,rep,name=states,proto3" json:"states,omitempty"`
+	// If true, selects only calls that have not completed.
+	Unfinished bool `protobuf:"varint,7,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// Selects only the calls with this tracking ID.
+	Tracking string `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	// The page size. The default is 10 and the maximum is 100.
-	Rows      int32  `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows int32 `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken string `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Looks up the calls submitted with this idempotency key, without a scan. All other fields are
 	// ignored.
@@ -7303,10 +7382,11 @@ type FindCallsResponse struct {
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The number of calls searched for this page.
 	Looked int64 `protobuf:"varint,3,opt,name=looked,proto3" json:"looked,omitempty"`
-	// The number of calls that match the socket and state filters, which is the maximum number to
-	// search.
+	// The number of calls that a complete search would scan at most. These are the calls that match
+	// the socket and state filters.
 	Total int64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
-	// All calls received since this time, in Unix microseconds, have been searched.
+	// How far back the search has gone, in Unix microseconds. All calls received since this time have
+	// been searched.
 	Reached       int64 `protobuf:"varint,5,opt,name=reached,proto3" json:"reached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7379,9 +7459,10 @@ func (x *FindCallsResponse) GetReached() int64 {
 
 type ResolveRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The first and last group of a call ID (`01a2b13d-a5b670bd0001`), or a prefix of eight or more
-	// digits. The first four and last eight digits (`01a2…70bd0001`) also work, but that form
-	// searches only the newest 100,000 IDs with that prefix in each partition.
+	// An abbreviated call ID, in one of three forms. Send the first eight or more digits, or the
+	// first and last groups (`01a2b13d-a5b670bd0001`), or the first four and last eight digits
+	// (`01a2…70bd0001`). With the third form, each partition searches only its newest 100,000 IDs
+	// that start with those four digits.
 	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7526,11 +7607,14 @@ type UpdateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	// The object's name or ID.
-	Name   string  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The new values of the fields that `fields` lists.
 	Object *Object `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"`
 	// The fields to update, such as `processor.concurrency`.
 	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
-	Expect uint64   `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
+	// The object's `version` when you last read it. If set, the update fails if the object has
+	// changed since then.
+	Expect uint64 `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
 	// When disabling a node, how long its calls can continue to run, in milliseconds. The default is
 	// 10 seconds and the maximum is one week.
 	Grace int64 `protobuf:"varint,6,opt,name=grace,proto3" json:"grace,omitempty"`
@@ -7539,7 +7623,8 @@ type UpdateRequest struct {
 	ExpectCode *string `protobuf:"bytes,20,opt,name=expect_code,json=expectCode,proto3,oneof" json:"expect_code,omitempty"`
 	// The current password, for users who change their own password.
 	OldPassword string `protobuf:"bytes,21,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`
-	// If true, allows new code that lacks an actor class. The state of its actors is deleted.
+	// If true, deploys new code even if it removes an actor class. The state of that class's actors
+	// is deleted.
 	Force         bool `protobuf:"varint,22,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7641,8 +7726,11 @@ func (x *UpdateRequest) GetForce() bool {
 type DeleteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Force bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	// The object's name or ID.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// If true, deletes the object even if it is in use. For example, a processor is deleted together
+	// with its sockets.
+	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	// When deleting a user, the name of the user who takes ownership of their objects.
 	NewOwner      string `protobuf:"bytes,4,opt,name=new_owner,json=newOwner,proto3" json:"new_owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -7711,7 +7799,9 @@ type GetRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	// The object's name or ID.
-	Name          string    `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The `position` from the response to an earlier write. If set, this read includes the effect of
+	// that write.
 	After         *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7776,17 +7866,18 @@ type ObjectResponse struct {
 	Pending bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
 	// Other objects affected by the change, such as a processor's tasks.
 	Objects []*Object `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`
-	// The number of calls that a socket or queue holds. Set by Get.
+	// For a socket, queue or processor, its number of unfinished calls. Set by Get.
 	Held int64 `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`
 	// Related objects, such as a processor's deployments. Set by Get.
 	Related []*Object `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`
 	// A socket's gate. Set by Get.
 	Gate *Gate `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`
-	// Why a processor has no slots (`no_cpu`, `node_gone`, `node_down`, `node_drained`, `scheduler`,
-	// `labels`, `memory`, `resources` or `apart`), or `update_failed`. Empty if none of these applies.
-	// Set by Get and Watch.
+	// A code for a processor's problem, or empty. `update_failed` means that its new code could not
+	// be deployed. The other codes say why it has no slots: `no_cpu`, `node_gone`, `node_down`,
+	// `node_drained`, `scheduler`, `labels`, `memory`, `resources` or `apart` (isolation is
+	// unavailable). Set by Get and Watch.
 	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The total size in bytes of the arguments of the held calls that are queued. Set by Get.
+	// The total size in bytes of the arguments of the object's queued calls. Set by Get.
 	HeldBytes int64 `protobuf:"varint,21,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"`
 	// The IDs of the workflows that were cancelled by deleting a user. Set by Delete.
 	Cancelled     []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`
@@ -7895,12 +7986,16 @@ func (x *ObjectResponse) GetCancelled() []string {
 }
 
 type ListRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Kind      Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Rows      int32                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
-	PageToken string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
+	// The page size. The default is 100 and the maximum is 1,000.
+	Rows int32 `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// A filter, such as `processor=NAME` or `status=running`.
-	Filter        string    `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
+	Filter string `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
+	// The `position` from the response to an earlier write. If set, this read includes the effect of
+	// that write.
 	After         *Position `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7972,11 +8067,14 @@ func (x *ListRequest) GetAfter() *Position {
 }
 
 type ListResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Objects       []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
-	Total         int64                  `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
-	NextPageToken string                 `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	AsOf          *Position              `protobuf:"bytes,4,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Objects []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
+	// The number of matches on all pages.
+	Total int64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The log position at which the objects were read.
+	AsOf          *Position `protobuf:"bytes,4,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8045,7 +8143,8 @@ type ControlRequest struct {
 	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
 	// One of `start`, `stop`, `pause`, `resume` or `restart`.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
-	// If true, a restart can deploy code that lacks an actor class, as in UpdateRequest.
+	// If true, a restart deploys new code even if it removes an actor class. The state of that
+	// class's actors is deleted.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8103,11 +8202,12 @@ func (x *ControlRequest) GetForce() bool {
 }
 
 type InspectRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Processor *Processor             `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
-	// The name or ID of an existing processor whose module to read. The module is read at the commit
-	// or branch set in `processor`, or otherwise at the tip of the existing processor's branch. The
-	// response shows the repository's code without overrides.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The repository, git reference and module to read.
+	Processor *Processor `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The name or ID of an existing processor. If set, the method reads that processor's module,
+	// without its code overrides. By default, it reads the latest commit of the processor's branch.
+	// To read another commit or branch, set it in the `processor` field.
 	Of            string `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8318,10 +8418,13 @@ type ScheduleInfo struct {
 	Cron     string `protobuf:"bytes,3,opt,name=cron,proto3" json:"cron,omitempty"`
 	Timezone string `protobuf:"bytes,4,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// The interval in milliseconds.
-	Interval int64  `protobuf:"varint,5,opt,name=interval,proto3" json:"interval,omitempty"`
-	Missed   string `protobuf:"bytes,6,opt,name=missed,proto3" json:"missed,omitempty"`
-	Overlap  string `protobuf:"bytes,7,opt,name=overlap,proto3" json:"overlap,omitempty"`
-	Data     string `protobuf:"bytes,8,opt,name=data,proto3" json:"data,omitempty"`
+	Interval int64 `protobuf:"varint,5,opt,name=interval,proto3" json:"interval,omitempty"`
+	// The socket's `missed` setting.
+	Missed string `protobuf:"bytes,6,opt,name=missed,proto3" json:"missed,omitempty"`
+	// The socket's `overlap` setting.
+	Overlap string `protobuf:"bytes,7,opt,name=overlap,proto3" json:"overlap,omitempty"`
+	// The arguments of the scheduled calls, as JSON.
+	Data string `protobuf:"bytes,8,opt,name=data,proto3" json:"data,omitempty"`
 	// One of `on`, `paused` or `off`. A schedule is off if neither the socket's `scheduled` nor the
 	// processor's `beat` is set.
 	State string `protobuf:"bytes,9,opt,name=state,proto3" json:"state,omitempty"`
@@ -8337,8 +8440,8 @@ type ScheduleInfo struct {
 	Skipped uint64 `protobuf:"varint,14,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	// Why the last tick did not create a call. Empty if it created one.
 	Reason string `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Why the current version of the function does not accept the schedule's data. While this is set,
-	// no tick can succeed.
+	// An error message if `data` does not match the parameters of the deployed function. Ticks are
+	// skipped until the mismatch is fixed.
 	Misfit        string `protobuf:"bytes,16,opt,name=misfit,proto3" json:"misfit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8504,9 +8607,9 @@ type TopologyRequest struct {
 	Waiting bool `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// The maximum number of sockets, from 1 to 300. Defaults to 300.
 	Rows int32 `protobuf:"varint,7,opt,name=rows,proto3" json:"rows,omitempty"`
-	// If true and more than `rows` sockets match, selects by importance instead of by name. This
-	// prefers sockets with problems, the sockets connected to them, and the busiest sockets. It does
-	// not apply with `waiting`, which has its own order.
+	// Decides which sockets to return if more than `rows` match. By default, the first sockets in
+	// name order are returned. If true, the server prefers sockets with problems, the sockets
+	// connected to them, and the busiest sockets. Ignored if `waiting` is set.
 	Weighed bool `protobuf:"varint,8,opt,name=weighed,proto3" json:"weighed,omitempty"`
 	// With `weighed`, the IDs of sockets to always include, so that a displayed graph stays stable.
 	Keep []string `protobuf:"bytes,9,rep,name=keep,proto3" json:"keep,omitempty"`
@@ -8514,7 +8617,8 @@ type TopologyRequest struct {
 	Connected bool `protobuf:"varint,10,opt,name=connected,proto3" json:"connected,omitempty"`
 	// If true, includes recent completion rates. This queries every node.
 	Rates bool `protobuf:"varint,11,opt,name=rates,proto3" json:"rates,omitempty"`
-	// Includes the positions of the sockets in this view.
+	// The name of a layout that was saved with Place. If set, the response includes each socket's
+	// position in that layout.
 	View string `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
 	// With `queue`, selects only the sockets that match this routing key.
 	RoutingKey    string `protobuf:"bytes,13,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
@@ -8916,7 +9020,8 @@ type SocketFigures struct {
 	QueuedBytes int64 `protobuf:"varint,5,opt,name=queued_bytes,json=queuedBytes,proto3" json:"queued_bytes,omitempty"`
 	// The number of queued calls that are not due yet.
 	Delayed int64 `protobuf:"varint,6,opt,name=delayed,proto3" json:"delayed,omitempty"`
-	// The number of queued calls that are durable calls between two turns.
+	// How many of the queued calls are durable calls that are waiting for a result, a timer or an
+	// event.
 	Suspended     int64 `protobuf:"varint,7,opt,name=suspended,proto3" json:"suspended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9005,7 +9110,8 @@ func (x *SocketFigures) GetSuspended() int64 {
 type FlowPlug struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// `RESULT`, `ERROR` or `ITEM`.
+	// What the plug forwards: `RESULT` (return values), `ERROR` (errors) or `ITEM` (the values that a
+	// generator yields).
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	// The source socket's name.
 	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
@@ -9133,8 +9239,8 @@ type NetworkInfo struct {
 	SeenBy string `protobuf:"bytes,9,opt,name=seen_by,json=seenBy,proto3" json:"seen_by,omitempty"`
 	// The names of nodes that should be up but are not responding.
 	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
-	// Milliseconds since the responding node last had contact with the leader of the meta group,
-	// which supplies the node list. 0 if it is in contact now.
+	// How stale the node list may be, in milliseconds. This is the time since the responding node
+	// last heard from the meta group's leader, or 0 if the two are in contact.
 	Age int64 `protobuf:"varint,11,opt,name=age,proto3" json:"age,omitempty"`
 	// The feature level that nodes can use. It is raised after all nodes support a higher level.
 	FeatureLevel uint32 `protobuf:"varint,12,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
@@ -9300,21 +9406,23 @@ type GroupInfo struct {
 	// The name of the leader node.
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	// The names of the voting nodes.
-	Voters          []string `protobuf:"bytes,3,rep,name=voters,proto3" json:"voters,omitempty"`
-	Nonvoters       []string `protobuf:"bytes,4,rep,name=nonvoters,proto3" json:"nonvoters,omitempty"`
-	Applied         uint64   `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
-	LossesTolerated int32    `protobuf:"varint,6,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"`
-	Calls           int64    `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`
-	Queued          int64    `protobuf:"varint,8,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running         int64    `protobuf:"varint,9,opt,name=running,proto3" json:"running,omitempty"`
+	Voters []string `protobuf:"bytes,3,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The nodes that have a replica but do not count toward the quorum.
+	Nonvoters []string `protobuf:"bytes,4,rep,name=nonvoters,proto3" json:"nonvoters,omitempty"`
+	Applied   uint64   `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	// The number of node failures that the group can currently tolerate.
+	LossesTolerated int32 `protobuf:"varint,6,opt,name=losses_tolerated,json=lossesTolerated,proto3" json:"losses_tolerated,omitempty"`
+	Calls           int64 `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`
+	Queued          int64 `protobuf:"varint,8,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running         int64 `protobuf:"varint,9,opt,name=running,proto3" json:"running,omitempty"`
 	// Why the group is unavailable. Empty if it is available.
 	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
 	// The feature level that the group has received.
 	FeatureLevel uint32 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// The names of nodes whose replicas are lagging behind the leader.
 	Lagging []string `protobuf:"bytes,12,rep,name=lagging,proto3" json:"lagging,omitempty"`
-	// How far the time of the group's log is ahead of the responding node's clock, in whole seconds.
-	// It is 0 if that node has no replica of the group.
+	// The number of seconds by which the group's log time is ahead of the responding node's clock. 0
+	// if that node has no replica of the group.
 	LogAhead      int64 `protobuf:"varint,30,opt,name=log_ahead,json=logAhead,proto3" json:"log_ahead,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9442,8 +9550,9 @@ func (x *GroupInfo) GetLogAhead() int64 {
 }
 
 type ExplainRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call's ID.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9508,20 +9617,21 @@ type Explanation struct {
 	Behind string `protobuf:"bytes,8,opt,name=behind,proto3" json:"behind,omitempty"`
 	// The number of calls ahead of this one.
 	Ahead int64 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`
-	// The plug that leads to the full socket.
+	// If the cause is `blocked`, the plug that leads to the full socket.
 	Plug string `protobuf:"bytes,10,opt,name=plug,proto3" json:"plug,omitempty"`
-	// The socket that is full.
+	// If the cause is `blocked`, the downstream socket that is full.
 	Target  string `protobuf:"bytes,11,opt,name=target,proto3" json:"target,omitempty"`
 	Node    string `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`
 	Attempt uint32 `protobuf:"varint,13,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The inputs that the gate is still waiting for.
 	Missing []string `protobuf:"bytes,14,rep,name=missing,proto3" json:"missing,omitempty"`
-	// For a completed call, the sinks that have not received it, by name.
+	// For a completed call, the sinks that have not exported it yet. Each entry has the sink's name
+	// instead of its ID.
 	Sinks []*SinkProgress `protobuf:"bytes,15,rep,name=sinks,proto3" json:"sinks,omitempty"`
 	// The name of the quota that keeps the call's processor from getting another slot.
 	Quota string `protobuf:"bytes,80,opt,name=quota,proto3" json:"quota,omitempty"`
-	// A short form of `text` that also applies to other calls with the same cause. Set only if `text`
-	// has further details, such as this call's position in line.
+	// `text` without the details of this particular call, such as its position in line. Use it to
+	// group calls that wait for the same reason. Empty if `text` has no such details.
 	Summary       string `protobuf:"bytes,30,opt,name=summary,proto3" json:"summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9908,7 +10018,8 @@ func (x *Notice) GetNode() string {
 
 type LogsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The attempt number. If 0, returns all retained attempts.
 	Attempt       uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -10072,7 +10183,8 @@ func (x *AttemptLog) GetMarks() []*LogMark {
 	return nil
 }
 
-// Describes a part of a log that Python's `logging` or the `console` of Node.js wrote.
+// The position and metadata of one log record in a call's output. Python's `logging` module and the
+// `console` of Node.js produce such records.
 type LogMark struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Where the record starts in the log's text, in bytes of UTF-8.
@@ -10165,7 +10277,8 @@ func (x *LogMark) GetFields() string {
 
 type FollowRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The attempt number. If 0, follows all attempts, including earlier ones that are still retained.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Resumes after this position. If unset, streams from the beginning.
@@ -10380,8 +10493,8 @@ func (x *LogPlace) GetOthers() uint64 {
 
 type BackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One log position for each group. If set, the backup contains only the entries committed after
-	// these positions, and no state snapshots. If empty, the backup is a full backup.
+	// For an incremental backup, one log position for each Raft group. The backup then contains only
+	// the log entries after these positions. If empty, the backup is a full backup.
 	After []*Position `protobuf:"bytes,1,rep,name=after,proto3" json:"after,omitempty"`
 	// The hashes of blobs that the client already has, 32 bytes each. The backup omits their data.
 	KnownBlobs    []byte `protobuf:"bytes,220,opt,name=known_blobs,json=knownBlobs,proto3" json:"known_blobs,omitempty"`
@@ -11451,17 +11564,19 @@ func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
 	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
+// What would stop working, or need attention, if authentication were enabled.
 type CheckClosingResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Clients that connected without a token and would need one.
 	Visitors []*Visitor `protobuf:"bytes,1,rep,name=visitors,proto3" json:"visitors,omitempty"`
-	// The time since which all responding nodes have recorded such clients, in Unix microseconds.
+	// The start of the period that `visitors` covers on all responding nodes, in Unix microseconds.
 	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	// The names of nodes that did not respond.
 	Silent []string `protobuf:"bytes,3,rep,name=silent,proto3" json:"silent,omitempty"`
-	// Environment variables of the nodes that a processor's functions refer to but would not inherit.
+	// Environment variables that functions use and currently inherit from their node. With
+	// authentication, the functions would no longer receive them.
 	Variables []*ClosingNote `protobuf:"bytes,4,rep,name=variables,proto3" json:"variables,omitempty"`
-	// Credentials that are stored in the log in plaintext.
+	// Credentials that are stored unencrypted in the replicated log.
 	Clear []*ClosingNote `protobuf:"bytes,5,rep,name=clear,proto3" json:"clear,omitempty"`
 	// Object owners who would become users.
 	Owners        []string `protobuf:"bytes,6,rep,name=owners,proto3" json:"owners,omitempty"`
@@ -11616,7 +11731,8 @@ func (x *Visitor) GetLast() int64 {
 type ClosingNote struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The processor's name.
-	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The variable or credential that needs attention.
 	What          string `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -11677,7 +11793,8 @@ type ListAuditRequest struct {
 	// Filters by object name or ID.
 	Name string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
 	// The page size. Defaults to 100.
-	Rows          int32  `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows int32 `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -12631,9 +12748,9 @@ func (*GetRatesRequest) Descriptor() ([]byte, []int) {
 	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
-// Call rates, calculated from the change in the partitions' counters since an earlier request to
-// the same node, up to ten seconds ago. The first response has no rates, so repeat the request
-// after one second.
+// The network's call rates. A node calculates them by comparing the call counters with those that
+// it read for an earlier GetRates request. If there was no such request in the last ten seconds,
+// the response has no rates. In that case, repeat the request after one second.
 type NetworkRates struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Calls accepted per second.
@@ -12722,9 +12839,10 @@ type Minute struct {
 	// The number of calls that failed or expired.
 	Failed    int64 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	Cancelled int64 `protobuf:"varint,4,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
-	// The mean queue time in this minute, in microseconds, multiplied by `attempts`.
+	// The estimated total time that the calls spent queued, in microseconds. Divide by `attempts` to
+	// get the mean.
 	Waited int64 `protobuf:"varint,5,opt,name=waited,proto3" json:"waited,omitempty"`
-	// The duration of the last attempt, in microseconds, summed over all calls that ran.
+	// The total time that the calls ran, in microseconds. Only each call's last attempt is included.
 	Ran int64 `protobuf:"varint,6,opt,name=ran,proto3" json:"ran,omitempty"`
 	// The number of calls included in `waited` and `ran`.
 	Attempts      int64 `protobuf:"varint,7,opt,name=attempts,proto3" json:"attempts,omitempty"`
@@ -12878,7 +12996,8 @@ type ExportResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	// The version of each exported object.
-	Seen          []*Seen   `protobuf:"bytes,2,rep,name=seen,proto3" json:"seen,omitempty"`
+	Seen []*Seen `protobuf:"bytes,2,rep,name=seen,proto3" json:"seen,omitempty"`
+	// The log position at which the objects were read.
 	AsOf          *Position `protobuf:"bytes,3,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -12940,7 +13059,7 @@ type Seen struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// An opaque value that changes whenever the object's definition in a document changes. Empty if
+	// An opaque version, which changes whenever the object's exported definition changes. Empty if
 	// the object did not exist.
 	Mark          string `protobuf:"bytes,3,opt,name=mark,proto3" json:"mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -13002,10 +13121,10 @@ type ComposeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The document, in YAML or JSON.
 	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	// If true, deletes objects that were created by a document with the same name and are missing
-	// from this one.
+	// If true, deletes objects that an earlier version of this document created, if the document no
+	// longer lists them. A document is identified by its `name`.
 	Prune bool `protobuf:"varint,2,opt,name=prune,proto3" json:"prune,omitempty"`
-	// If true, also deletes objects that hold calls, and cancels those calls.
+	// If true, allows deleting objects that have unfinished calls. Those calls are cancelled.
 	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	// If true, fetches branches again and rolls out their latest commits.
 	Update bool `protobuf:"varint,4,opt,name=update,proto3" json:"update,omitempty"`
@@ -13200,8 +13319,8 @@ func (x *ComposePlan) GetPending() bool {
 
 type ComposeChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of `add`, `change`, `remove` or `left`. An object marked `left` is missing from the
-	// document, and is deleted only with `prune`.
+	// One of `add`, `change`, `remove` or `left`. `left` means that the document no longer lists the
+	// object, but the object is kept because `prune` is not set.
 	Action string          `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"`
 	Kind   Kind            `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
 	Name   string          `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
@@ -13212,7 +13331,8 @@ type ComposeChange struct {
 	Conflict bool `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"`
 	// Whether the change reads the object's repository.
 	Reads bool `protobuf:"varint,7,opt,name=reads,proto3" json:"reads,omitempty"`
-	// With `reads`, an earlier processor that has the same repository and reference, if any.
+	// The name of a processor earlier in the plan that uses the same repository and git reference, if
+	// there is one. Set only with `reads`.
 	SameCommitAs  string `protobuf:"bytes,8,opt,name=same_commit_as,json=sameCommitAs,proto3" json:"same_commit_as,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -13304,13 +13424,14 @@ func (x *ComposeChange) GetSameCommitAs() string {
 	return ""
 }
 
-// A key of an object in a document, with its values before and after a change. An empty value means
-// that the key is unset or has its default.
+// A change to one setting of an object. An empty `before` or `after` means that the setting is
+// unset or has its default.
 type ComposeValue struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Word          string                 `protobuf:"bytes,1,opt,name=word,proto3" json:"word,omitempty"`
-	Before        string                 `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
-	After         string                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The setting's key in the document.
+	Word          string `protobuf:"bytes,1,opt,name=word,proto3" json:"word,omitempty"`
+	Before        string `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14063,10 +14184,13 @@ func (x *ListFlowsResponse) GetTotal() int64 {
 type ConnectedFlow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the flow's first socket in alphabetical order.
-	Name    string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Sockets int64  `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`
-	Waiting int64  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Failed  int64  `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The number of sockets in the flow.
+	Sockets int64 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`
+	// The number of waiting calls, plus the messages that are waiting at gates.
+	Waiting int64 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// The number of failed and expired calls that are still retained.
+	Failed int64 `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
 	// Whether any socket has dead letters, is full or is under backpressure.
 	Stuck         bool `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -14140,8 +14264,8 @@ func (x *ConnectedFlow) GetStuck() bool {
 
 type PlaceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The view's name, which can be any string of 1 to 1,024 bytes. Each socket stores its position
-	// for the 16 views in which it was most recently moved.
+	// A name for the layout, which can be any string of 1 to 1,024 bytes. A socket can have a
+	// different position in each layout. Its 16 most recently saved layouts are kept.
 	View string `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
 	// Up to 1,000 positions. Other sockets do not move.
 	Places        []*SocketPlace `protobuf:"bytes,2,rep,name=places,proto3" json:"places,omitempty"`
@@ -14478,7 +14602,7 @@ type ReadRepositoryRequest struct {
 	From string `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
 	// The full hash of a commit that the caller already has. The response ends before that commit.
 	Until string `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`
-	// The maximum number of commits. A response also ends once it has 1 MiB of commits.
+	// The maximum number of commits. A response is also limited to about 1 MiB.
 	Rows          int32 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

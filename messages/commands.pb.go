@@ -1993,12 +1993,14 @@ type Arrival struct {
 	PlugName string `protobuf:"bytes,8,opt,name=plug_name,json=plugName,proto3" json:"plug_name,omitempty"`
 	Owner    string `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`
 	Priority int32  `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The tracking ID, which all calls of a run share.
 	Tracking []byte `protobuf:"bytes,11,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	// The call whose completion sent the message.
 	Parent     []byte `protobuf:"bytes,12,opt,name=parent,proto3" json:"parent,omitempty"`
 	Taskparent []byte `protobuf:"bytes,13,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
 	Flowparent []byte `protobuf:"bytes,14,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	Hops       uint32 `protobuf:"varint,15,opt,name=hops,proto3" json:"hops,omitempty"`
+	// The number of plugs and returned workflows that the run passed through to reach this gate.
+	Hops uint32 `protobuf:"varint,15,opt,name=hops,proto3" json:"hops,omitempty"`
 	// When the message was received, in Unix microseconds (log time).
 	Received int64 `protobuf:"varint,16,opt,name=received,proto3" json:"received,omitempty"`
 	// When the message was consumed or became a dead letter.
@@ -7362,30 +7364,48 @@ func (x *Reminder) GetCancel() bool {
 	return false
 }
 
-// Request is a call or workflow that a method or a turn submits, or the cancellation of one. The
-// worker's node resolves its target and checks the processor's permission. A journal stores it
-// without arguments and workflow.
+// A request from a durable function or an actor's method. It submits a call or workflow, or cancels
+// an earlier request. The worker's node looks up the target and checks the processor's permission.
+// A journal omits the fields `arguments` and `workflow`.
 type Request struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Kind      RequestKind            `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.RequestKind" json:"kind,omitempty"`
-	Number    uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`      // from 1, without gaps: within a round, or within a plain method's attempt
-	Target    string                 `protobuf:"bytes,3,opt,name=target,proto3" json:"target,omitempty"`       // the socket's name as the function wrote it; of a workflow, its name
-	Digest    []byte                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`       // of a turn: 16 bytes
-	Ordinal   uint32                 `protobuf:"varint,5,opt,name=ordinal,proto3" json:"ordinal,omitempty"`    // of a turn: the number of earlier requests in the round with this digest
-	Line      string                 `protobuf:"bytes,6,opt,name=line,proto3" json:"line,omitempty"`           // of a turn: FILE:LINE
-	Awaited   bool                   `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`    // of a turn: the function was waiting for it when the turn ended
-	Of        uint32                 `protobuf:"varint,8,opt,name=of,proto3" json:"of,omitempty"`              // of a cancellation: the number of the request to cancel
-	Arguments *Arguments             `protobuf:"bytes,9,opt,name=arguments,proto3" json:"arguments,omitempty"` // of a workflow: its input, if it has one
-	Priority  int32                  `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
-	Delay     int64                  `protobuf:"varint,11,opt,name=delay,proto3" json:"delay,omitempty"` // as in Enqueue
-	NotBefore int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
-	Workflow  []byte                 `protobuf:"bytes,13,opt,name=workflow,proto3" json:"workflow,omitempty"` // from the worker, a tree as JSON; in the log, an encoded StartWorkflow
-	// The node sets these fields.
-	Socket        string   `protobuf:"bytes,20,opt,name=socket,proto3" json:"socket,omitempty"`        // id
-	Name          string   `protobuf:"bytes,21,opt,name=name,proto3" json:"name,omitempty"`            // the socket's name
-	Partition     uint32   `protobuf:"varint,22,opt,name=partition,proto3" json:"partition,omitempty"` // the socket's partition; a workflow starts in the partition of its parent
-	Rejected      *Failure `protobuf:"bytes,23,opt,name=rejected,proto3" json:"rejected,omitempty"`    // why the request cannot be sent
-	Call          []byte   `protobuf:"bytes,30,opt,name=call,proto3" json:"call,omitempty"`            // in a journal: the ID of the child
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  RequestKind            `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.RequestKind" json:"kind,omitempty"`
+	// The request's number. Requests are numbered consecutively from 1 within a journal. For a method
+	// that is not durable, they are numbered within each attempt.
+	Number uint32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// The socket's name as the function wrote it, or the workflow's name.
+	Target string `protobuf:"bytes,3,opt,name=target,proto3" json:"target,omitempty"`
+	// For a durable function, a 16-byte hash by which a replay recognizes the request.
+	Digest []byte `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	// For a durable function, the number of earlier requests in the journal with the same digest.
+	Ordinal uint32 `protobuf:"varint,5,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	// For a durable function, where it made the request, as `FILE:LINE`.
+	Line string `protobuf:"bytes,6,opt,name=line,proto3" json:"line,omitempty"`
+	// Whether the durable function was waiting for this request when the turn ended.
+	Awaited bool `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`
+	// For a cancellation, the number of the request to cancel.
+	Of uint32 `protobuf:"varint,8,opt,name=of,proto3" json:"of,omitempty"`
+	// The call's arguments, or the workflow's input.
+	Arguments *Arguments `protobuf:"bytes,9,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	Priority  int32      `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	// How long to postpone the call, in milliseconds.
+	Delay int64 `protobuf:"varint,11,opt,name=delay,proto3" json:"delay,omitempty"`
+	// The earliest time at which the call can start, in Unix microseconds.
+	NotBefore int64 `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	// The workflow to start. A worker sends its definition as JSON, and the replicated log stores an
+	// encoded StartWorkflow command.
+	Workflow []byte `protobuf:"bytes,13,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// The target socket's ID. The node sets this field and the next three.
+	Socket string `protobuf:"bytes,20,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The target socket's name.
+	Name string `protobuf:"bytes,21,opt,name=name,proto3" json:"name,omitempty"`
+	// The target socket's partition. A workflow starts in the partition of the call that submitted
+	// it.
+	Partition uint32 `protobuf:"varint,22,opt,name=partition,proto3" json:"partition,omitempty"`
+	// Why the request could not be sent.
+	Rejected *Failure `protobuf:"bytes,23,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	// In a journal, the ID of the child call that the request created.
+	Call          []byte `protobuf:"bytes,30,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7703,19 +7723,30 @@ func (x *AppendItems) GetCheckpoint() []byte {
 	return nil
 }
 
-// TurnInput is something that happened to a durable call.
+// An input that resumes a durable function: the outcome of a child call, the answer to an event, or
+// a cancellation.
 type TurnInput struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          InputKind              `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.InputKind" json:"kind,omitempty"`
-	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                      // from 1 within a round
-	Time          int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`                          // when it reached the partition, in microseconds
-	Request       uint32                 `protobuf:"varint,4,opt,name=request,proto3" json:"request,omitempty"`                    // of an outcome
-	State         CallState              `protobuf:"varint,5,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"` // of an outcome: FINISHED, FAILED, CANCELLED or EXPIRED
-	Value         []byte                 `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`                         // the result or the answer, as JSON or a reference
-	Error         *Failure               `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`                         // of an outcome that is not FINISHED, or of a refused event
-	Event         string                 `protobuf:"bytes,8,opt,name=event,proto3" json:"event,omitempty"`                         // the event's name
-	By            string                 `protobuf:"bytes,9,opt,name=by,proto3" json:"by,omitempty"`                               // who answered or cancelled
-	Reason        string                 `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`                      // of a cancellation
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  InputKind              `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.InputKind" json:"kind,omitempty"`
+	// The input's number in the journal, starting at 1.
+	Number uint32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// When the input arrived, in Unix microseconds.
+	Time int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
+	// For an outcome, the number of the request that submitted the child call.
+	Request uint32 `protobuf:"varint,4,opt,name=request,proto3" json:"request,omitempty"`
+	// For an outcome, the child call's final state: FINISHED, FAILED, CANCELLED or EXPIRED.
+	State CallState `protobuf:"varint,5,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
+	// The child call's result or the event's answer, as JSON. A large value is replaced by a
+	// reference.
+	Value []byte `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
+	// The error, if the child call did not succeed or the event was refused.
+	Error *Failure `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
+	// For an answer, the event's name.
+	Event string `protobuf:"bytes,8,opt,name=event,proto3" json:"event,omitempty"`
+	// The user who answered the event or cancelled the call.
+	By string `protobuf:"bytes,9,opt,name=by,proto3" json:"by,omitempty"`
+	// For a cancellation, the reason.
+	Reason        string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7820,19 +7851,28 @@ func (x *TurnInput) GetReason() string {
 	return ""
 }
 
-// Turn is one committed run of a durable function: what it received, and what it decided.
+// One turn of a durable function, which is its execution from one wait to the next. It records the
+// inputs that the function received and the requests that it made.
 type Turn struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Number         uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // from 1 within a round
-	Time           int64                  `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`     // microseconds
-	Inputs         []*TurnInput           `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`  // in the order of delivery
-	Requests       []*Request             `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
-	Deadline       int64                  `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`                                   // as in Changes
-	More           bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`                                           // as in Changes
-	ShouldContinue bool                   `protobuf:"varint,7,opt,name=should_continue,json=shouldContinue,proto3" json:"should_continue,omitempty"` // the journal was 80% full when the turn began
-	Line           string                 `protobuf:"bytes,8,opt,name=line,proto3" json:"line,omitempty"`                                            // as in Changes
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The turn's number in the journal, starting at 1.
+	Number uint32 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// The time of the turn, in Unix microseconds.
+	Time int64 `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
+	// The inputs, in the order in which the function received them.
+	Inputs   []*TurnInput `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	Requests []*Request   `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
+	// When the function's next timer fires, in Unix microseconds, or 0 if it has no timer.
+	Deadline int64 `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	// Whether the function made more requests than fit in this turn. If so, the next turn is due
+	// immediately.
+	More bool `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`
+	// Whether the journal was at least 80% full when the turn began.
+	ShouldContinue bool `protobuf:"varint,7,opt,name=should_continue,json=shouldContinue,proto3" json:"should_continue,omitempty"`
+	// Where the function was waiting when the turn ended, as `FILE:LINE`.
+	Line          string `protobuf:"bytes,8,opt,name=line,proto3" json:"line,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Turn) Reset() {
@@ -8816,8 +8856,8 @@ type Function struct {
 	Kind  FunctionKind `protobuf:"varint,22,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
 	// The settings that the decorators of the function, and of its class, declare.
 	Settings []*Setting `protobuf:"bytes,23,rep,name=settings,proto3" json:"settings,omitempty"`
-	// Whether the code lacks the function, and its task remains for calls that are pinned to earlier
-	// code. Only the API sets it.
+	// Whether the function has been removed from the deployed code, as in Task.retired. Only the API
+	// sets this field.
 	Retired bool `protobuf:"varint,24,opt,name=retired,proto3" json:"retired,omitempty"`
 	// Set if the function is a webhook.
 	Webhook *Webhook `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
@@ -11813,7 +11853,8 @@ func (x *AppSocket) GetSocket() *Socket {
 // The progress that a function has reported.
 type Progress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Done  uint64                 `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
+	// The amount of work that is done.
+	Done uint64 `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
 	// The total amount of work, or 0 if the function did not report it.
 	Total uint64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	// A text that describes the current step, or empty.

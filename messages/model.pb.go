@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// The type of an object in the model.
+// The type of an object.
 type Kind int32
 
 const (
@@ -243,9 +243,9 @@ func (ArgumentKind) EnumDescriptor() ([]byte, []int) {
 	return file_messages_model_proto_rawDescGZIP(), []int{2}
 }
 
-// An object in the model. It has the fields common to all kinds, and one field with the details of
-// its own kind. Names are unique within a kind, except that an argument's name is unique within its
-// task.
+// An object in the network's configuration. Besides the common fields, it has one field with the
+// settings of its kind, such as `queue` for a queue. Names are unique within a kind, except that an
+// argument's name is unique only within its task.
 type Object struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The object's UUID, which never changes.
@@ -265,7 +265,8 @@ type Object struct {
 	// The desired status.
 	RequestedStatus string `protobuf:"bytes,8,opt,name=requested_status,json=requestedStatus,proto3" json:"requested_status,omitempty"`
 	Enabled         bool   `protobuf:"varint,9,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// The index of the meta log entry that last changed the object.
+	// A number that increases whenever the object changes. It is the index of that change in the meta
+	// log.
 	Version uint64 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`
 	// The reason for the status, such as the last lines of a failed build.
 	Message string `protobuf:"bytes,11,opt,name=message,proto3" json:"message,omitempty"`
@@ -738,10 +739,13 @@ func (*Object_Quota) isObject_Spec() {}
 type Queue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of `direct`, `topic` or `fanout`.
-	Qtype      string `protobuf:"bytes,1,opt,name=qtype,proto3" json:"qtype,omitempty"`
-	Durable    bool   `protobuf:"varint,2,opt,name=durable,proto3" json:"durable,omitempty"`
-	Reliable   bool   `protobuf:"varint,3,opt,name=reliable,proto3" json:"reliable,omitempty"`
-	AutoDelete bool   `protobuf:"varint,4,opt,name=auto_delete,json=autoDelete,proto3" json:"auto_delete,omitempty"`
+	Qtype string `protobuf:"bytes,1,opt,name=qtype,proto3" json:"qtype,omitempty"`
+	// Has no effect. Calls are always stored on disk before they are acknowledged.
+	Durable bool `protobuf:"varint,2,opt,name=durable,proto3" json:"durable,omitempty"`
+	// Has no effect. Calls are always stored on disk before they are acknowledged.
+	Reliable bool `protobuf:"varint,3,opt,name=reliable,proto3" json:"reliable,omitempty"`
+	// If true, the queue and its calls are deleted after its last socket or plug is deleted.
+	AutoDelete bool `protobuf:"varint,4,opt,name=auto_delete,json=autoDelete,proto3" json:"auto_delete,omitempty"`
 	// The maximum number of messages in each mailbox. If 0, there is no limit.
 	MaxLength int64 `protobuf:"varint,5,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
 	// The maximum size of each mailbox in bytes. If 0, there is no limit.
@@ -752,8 +756,8 @@ type Queue struct {
 	Expires int64 `protobuf:"varint,8,opt,name=expires,proto3" json:"expires,omitempty"`
 	// The partition that receives messages published to the queue. It never changes.
 	Partition uint32 `protobuf:"varint,10,opt,name=partition,proto3" json:"partition,omitempty"`
-	// The time since which the queue has had no sockets or plugs, in Unix microseconds (log time), or
-	// 0 if it is in use.
+	// When the queue became unused, in Unix microseconds (log time), or 0 if it is in use. A queue is
+	// unused if it has no sockets or plugs.
 	UnusedSince int64 `protobuf:"varint,11,opt,name=unused_since,json=unusedSince,proto3" json:"unused_since,omitempty"`
 	// How long finished and cancelled calls are retained, in milliseconds. If 0, the network's
 	// setting applies.
@@ -908,6 +912,7 @@ type Processor struct {
 	Branch string `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
 	// The requested commit. Defaults to the tip of the branch.
 	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	// A git tag to deploy.
 	Gittag string `protobuf:"bytes,4,opt,name=gittag,proto3" json:"gittag,omitempty"`
 	// The dotted name of the Python module.
 	Module string `protobuf:"bytes,5,opt,name=module,proto3" json:"module,omitempty"`
@@ -919,14 +924,15 @@ type Processor struct {
 	// The maximum number of concurrent calls. Unless `auto` is set, it is also the number of slots that
 	// the processor requests. It defaults to 1, or to 4,096 with `auto`.
 	Concurrency int32 `protobuf:"varint,8,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
-	// If true, the number of slots follows the processor's calls, up to `concurrency`. An update that
-	// sets `concurrency` without this field turns it off. It is the default for a new processor that
-	// has no `concurrency`, and whose code has an actor, a durable function or a limit per key.
+	// If true, Flow scales the number of slots with the load, up to `concurrency`. An update that
+	// sets `concurrency` turns autoscaling off, unless it also sets this field. If you create a
+	// processor without `concurrency`, autoscaling is on by default when the code has an actor, a
+	// durable function or a limit per key.
 	Auto bool `protobuf:"varint,180,opt,name=auto,proto3" json:"auto,omitempty"`
 	// With `auto`, the number of slots that the processor currently requests.
 	Target int32 `protobuf:"varint,181,opt,name=target,proto3" json:"target,omitempty"`
-	// Whether the default concurrency of a new app has yet to be chosen, because no worker has
-	// reported the app's tasks.
+	// Whether Flow has yet to choose the default concurrency of a new app. It chooses once a worker
+	// has reported the app's tasks.
 	ConcurrencyPending bool `protobuf:"varint,182,opt,name=concurrency_pending,json=concurrencyPending,proto3" json:"concurrency_pending,omitempty"`
 	// The number of retries after the first attempt.
 	Retries int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
@@ -940,52 +946,69 @@ type Processor struct {
 	Requirements string `protobuf:"bytes,13,opt,name=requirements,proto3" json:"requirements,omitempty"`
 	// If true, the schedules of all of the processor's sockets run, regardless of their `scheduled`
 	// field.
-	Beat        bool   `protobuf:"varint,14,opt,name=beat,proto3" json:"beat,omitempty"`
-	Endpoint    string `protobuf:"bytes,15,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Beat bool `protobuf:"varint,14,opt,name=beat,proto3" json:"beat,omitempty"`
+	// The URL path at which the functions are served over HTTP. For example, `/orders` serves `POST
+	// /orders/FUNCTION`.
+	Endpoint string `protobuf:"bytes,15,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	// If true, the functions are served over HTTP. The path is the processor's name, unless
+	// `endpoint` is set.
 	Hasapi      bool   `protobuf:"varint,16,opt,name=hasapi,proto3" json:"hasapi,omitempty"`
 	Description string `protobuf:"bytes,17,opt,name=description,proto3" json:"description,omitempty"`
-	Icon        string `protobuf:"bytes,18,opt,name=icon,proto3" json:"icon,omitempty"`
+	// Text that is stored for user interfaces.
+	Icon string `protobuf:"bytes,18,opt,name=icon,proto3" json:"icon,omitempty"`
 	// With `beat`, the cron expression for sockets that have no schedule of their own.
-	Cron             string `protobuf:"bytes,19,opt,name=cron,proto3" json:"cron,omitempty"`
-	Uistate          string `protobuf:"bytes,20,opt,name=uistate,proto3" json:"uistate,omitempty"`
-	Perworker        bool   `protobuf:"varint,21,opt,name=perworker,proto3" json:"perworker,omitempty"`
-	Ignoreresult     bool   `protobuf:"varint,22,opt,name=ignoreresult,proto3" json:"ignoreresult,omitempty"`
-	ContainerImage   string `protobuf:"bytes,23,opt,name=container_image,json=containerImage,proto3" json:"container_image,omitempty"`
+	Cron string `protobuf:"bytes,19,opt,name=cron,proto3" json:"cron,omitempty"`
+	// Text that is stored for user interfaces.
+	Uistate string `protobuf:"bytes,20,opt,name=uistate,proto3" json:"uistate,omitempty"`
+	// Has no effect. Accepted for compatibility with pyfi.
+	Perworker bool `protobuf:"varint,21,opt,name=perworker,proto3" json:"perworker,omitempty"`
+	// Has no effect. Accepted for compatibility with pyfi.
+	Ignoreresult bool `protobuf:"varint,22,opt,name=ignoreresult,proto3" json:"ignoreresult,omitempty"`
+	// With `useContainer`, the image. Defaults to `python:3`, or `node:lts` for Node.js.
+	ContainerImage string `protobuf:"bytes,23,opt,name=container_image,json=containerImage,proto3" json:"container_image,omitempty"`
+	// Has no effect. Accepted for compatibility with pyfi.
 	ContainerCommand string `protobuf:"bytes,24,opt,name=container_command,json=containerCommand,proto3" json:"container_command,omitempty"`
+	// The image's tag, if `containerImage` does not include one.
 	ContainerVersion string `protobuf:"bytes,25,opt,name=container_version,json=containerVersion,proto3" json:"container_version,omitempty"`
-	UseContainer     bool   `protobuf:"varint,26,opt,name=use_container,json=useContainer,proto3" json:"use_container,omitempty"`
-	Detached         bool   `protobuf:"varint,27,opt,name=detached,proto3" json:"detached,omitempty"`
-	// The full hash of the requested code. This code runs unless `serving` is set.
+	// If true, each worker runs in its own container.
+	UseContainer bool `protobuf:"varint,26,opt,name=use_container,json=useContainer,proto3" json:"use_container,omitempty"`
+	// Has no effect. Accepted for compatibility with pyfi.
+	Detached bool `protobuf:"varint,27,opt,name=detached,proto3" json:"detached,omitempty"`
+	// The full commit hash of the most recently deployed code. While `serving` is set, calls still
+	// run the previous code.
 	ResolvedCommit string `protobuf:"bytes,30,opt,name=resolved_commit,json=resolvedCommit,proto3" json:"resolved_commit,omitempty"`
 	// The partition that stores the processor's sockets.
 	Partition uint32 `protobuf:"varint,31,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The number of requested slots that could not be allocated.
 	Shortfall int32 `protobuf:"varint,32,opt,name=shortfall,proto3" json:"shortfall,omitempty"`
 	// The Python interpreter. Defaults to the node's `python3`.
-	Python   string `protobuf:"bytes,33,opt,name=python,proto3" json:"python,omitempty"`
+	Python string `protobuf:"bytes,33,opt,name=python,proto3" json:"python,omitempty"`
+	// A password that permits calls to the processor's sockets. Never returned.
 	Password string `protobuf:"bytes,34,opt,name=password,proto3" json:"password,omitempty"`
 	// If true, the processor has no code, and the node returns each call's first argument. Used for
 	// benchmarks.
 	BuiltinEcho bool `protobuf:"varint,35,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
-	// The index of the meta log entry that last started the processor. Earlier failures are ignored.
+	// The index in the meta log of the processor's latest start or restart. Failures from before that
+	// start do not affect its status.
 	Restarted uint64 `protobuf:"varint,36,opt,name=restarted,proto3" json:"restarted,omitempty"`
-	// The code that continues to run until the requested code is built and a worker has started with
-	// it. If unset, the requested code is running.
+	// During a code update, the previous code. Calls keep running this code until the new code is
+	// built and a worker has started with it. Unset once the new code is running.
 	Serving *Code `protobuf:"bytes,40,opt,name=serving,proto3" json:"serving,omitempty"`
-	// Whether a worker has run the serving code. If so, new code replaces it only after starting
-	// successfully.
+	// Whether a worker has run the processor's current code. If so, an update keeps that code running
+	// until the new code has started successfully.
 	Proven bool `protobuf:"varint,41,opt,name=proven,proto3" json:"proven,omitempty"`
 	// Whether the build failed on every node that attempted it. The processor then holds no CPUs
 	// until it is updated or started again.
 	GivenUp bool `protobuf:"varint,42,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
 	// Error types that are not retried, such as `ValueError`.
 	NoRetry []string `protobuf:"bytes,44,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
-	// The code overrides, by function. They are reflected in `resolvedCommit`.
+	// The code overrides, one for each overridden function. If there are any, `resolvedCommit` has
+	// the form `COMMIT+HASH`, where HASH identifies the overrides.
 	Overrides []*Override `protobuf:"bytes,50,rep,name=overrides,proto3" json:"overrides,omitempty"`
 	// The number of slots that reserve a CPU and a worker even when idle.
 	MinSlots int32 `protobuf:"varint,70,opt,name=min_slots,json=minSlots,proto3" json:"min_slots,omitempty"`
-	// The processor's share of contended CPUs, from 0 to 100. Defaults to 10. If 0, it uses only CPUs
-	// that no other processor needs.
+	// The processor's relative share of the CPUs when processors compete for them, from 0 to 100.
+	// Defaults to 10. If 0, the processor uses only CPUs that no other processor needs.
 	Weight *int32 `protobuf:"varint,71,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
 	// How long an idle worker is kept, in milliseconds. Defaults to 10 minutes. If 0, idle workers
 	// are kept indefinitely.
@@ -998,9 +1021,10 @@ type Processor struct {
 	Cputime int64 `protobuf:"varint,75,opt,name=cputime,proto3" json:"cputime,omitempty"`
 	// The number of calls after which a worker is replaced. If 0, there is no limit.
 	MaxCalls int64 `protobuf:"varint,76,opt,name=max_calls,json=maxCalls,proto3" json:"max_calls,omitempty"`
-	// How long a node can be silent before its calls run elsewhere, in milliseconds (10 seconds to 1
-	// hour). The node kills those calls first, so attempts never overlap. If 0, the timeout is a
-	// tenth of the attempt's age, up to a minute, and attempts can overlap.
+	// How long Flow waits for an unresponsive node before it runs the node's calls elsewhere, in
+	// milliseconds (10 seconds to 1 hour). A node that is cut off kills its calls before this time is
+	// up, so two attempts of a call never overlap. If 0, attempts can overlap, and Flow waits for a
+	// tenth of the time that the attempt has been running, up to a minute.
 	LostAfter int64 `protobuf:"varint,77,opt,name=lost_after,json=lostAfter,proto3" json:"lost_after,omitempty"`
 	// Secrets that workers receive as environment variables, each as `VARIABLE=NAME`.
 	Secrets []string `protobuf:"bytes,80,rep,name=secrets,proto3" json:"secrets,omitempty"`
@@ -1009,15 +1033,17 @@ type Processor struct {
 	// The units of named resources that each worker process holds, such as `{"gpu": 1}`. An amount is
 	// a whole number or a fraction of one unit.
 	Resources map[string]float64 `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
-	// The index of the meta log entry that last changed one of the processor's secrets. Older workers
-	// are replaced.
+	// The index in the meta log of the latest change to one of the processor's secrets. Workers that
+	// started before that change are replaced.
 	SecretsChanged uint64 `protobuf:"varint,81,opt,name=secrets_changed,json=secretsChanged,proto3" json:"secrets_changed,omitempty"`
-	// If true, functions and builds run only where they are isolated from the node's files and keys.
+	// If true, the processor's functions and builds must be isolated from the node's files and keys.
+	// They run only on nodes that can isolate them.
 	Apart bool `protobuf:"varint,82,opt,name=apart,proto3" json:"apart,omitempty"`
 	// The name of the scheduler whose nodes run the processor. If empty, the default scheduler is
 	// used.
 	Scheduler string `protobuf:"bytes,100,opt,name=scheduler,proto3" json:"scheduler,omitempty"`
-	// The placement strategy, `BALANCED` or `EFFICIENT`. Defaults to the scheduler's strategy.
+	// How slots are placed. `BALANCED` spreads them across the nodes, and `EFFICIENT` fills one node
+	// at a time. Defaults to the scheduler's strategy.
 	Strategy string `protobuf:"bytes,101,opt,name=strategy,proto3" json:"strategy,omitempty"`
 	// The name of the node on which slots are placed first. If empty, there is no preference.
 	Prefer string `protobuf:"bytes,102,opt,name=prefer,proto3" json:"prefer,omitempty"`
@@ -1031,8 +1057,9 @@ type Processor struct {
 	ForceMin bool `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`
 	// An optional shell command that runs after a Node.js project is installed.
 	Build string `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`
-	// The kind: `python`, `django`, `celery` or `nodejs`. An app's workers import `module` and report
-	// its tasks, and the network creates their sockets. If empty, `module` is a single module.
+	// The kind of app: `python`, `django`, `celery` or `nodejs`. Flow finds an app's tasks by
+	// importing `module` in a worker, and creates a socket for each task. If empty, the processor is
+	// a single module, not an app.
 	App string `protobuf:"bytes,170,opt,name=app,proto3" json:"app,omitempty"`
 	// Options for the kind of app, each as `KEY=VALUE`.
 	AppOptions []string `protobuf:"bytes,171,rep,name=app_options,json=appOptions,proto3" json:"app_options,omitempty"`
@@ -1040,9 +1067,11 @@ type Processor struct {
 	AppPrefix string `protobuf:"bytes,172,opt,name=app_prefix,json=appPrefix,proto3" json:"app_prefix,omitempty"`
 	// The name of the queue for an app's new sockets. Defaults to the processor's name.
 	AppQueue string `protobuf:"bytes,173,opt,name=app_queue,json=appQueue,proto3" json:"app_queue,omitempty"`
-	// If true, a new revision of an app deletes the sockets that it lacks. Otherwise they block it.
+	// Decides what happens if new code for an app removes a task that has a socket. If true, the
+	// socket is deleted. If false, the new code is not deployed.
 	Prune bool `protobuf:"varint,174,opt,name=prune,proto3" json:"prune,omitempty"`
-	// The revision of the app whose tasks and sockets exist, or 0 if no worker has reported any.
+	// The revision of the app from which its current tasks and sockets were created. 0 until a worker
+	// has reported the app's manifest (its list of tasks).
 	ManifestRevision uint64 `protobuf:"varint,175,opt,name=manifest_revision,json=manifestRevision,proto3" json:"manifest_revision,omitempty"`
 	// The digest of that revision's manifest.
 	ManifestDigest string `protobuf:"bytes,176,opt,name=manifest_digest,json=manifestDigest,proto3" json:"manifest_digest,omitempty"`
@@ -1822,7 +1851,8 @@ type Socket struct {
 	Function string `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`
 	// The partition that stores the socket. It never changes.
 	Partition uint32 `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
-	Wait      bool   `protobuf:"varint,6,opt,name=wait,proto3" json:"wait,omitempty"`
+	// If true, the function is called only when every incoming plug has delivered a value.
+	Wait bool `protobuf:"varint,6,opt,name=wait,proto3" json:"wait,omitempty"`
 	// `CRON` or `INTERVAL`.
 	ScheduleType string `protobuf:"bytes,7,opt,name=schedule_type,json=scheduleType,proto3" json:"schedule_type,omitempty"`
 	// Whether the socket's schedule is enabled.
@@ -1834,14 +1864,19 @@ type Socket struct {
 	// If true, calls run one at a time, in order.
 	Ordered bool `protobuf:"varint,12,opt,name=ordered,proto3" json:"ordered,omitempty"`
 	// Overrides the processor's `retries`.
-	Retries    *int32 `protobuf:"varint,13,opt,name=retries,proto3,oneof" json:"retries,omitempty"`
+	Retries *int32 `protobuf:"varint,13,opt,name=retries,proto3,oneof" json:"retries,omitempty"`
+	// Overrides the processor's `retrydelay`.
 	Retrydelay *int64 `protobuf:"varint,14,opt,name=retrydelay,proto3,oneof" json:"retrydelay,omitempty"`
-	Timelimit  *int64 `protobuf:"varint,15,opt,name=timelimit,proto3,oneof" json:"timelimit,omitempty"`
-	Ratelimit  string `protobuf:"bytes,16,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
-	// How the gate joins arguments. `tracking` joins arguments from the same run, and `none` joins
-	// the oldest value of each input. If empty, inputs that have a common source are joined by run.
+	// Overrides the processor's `timelimit`.
+	Timelimit *int64 `protobuf:"varint,15,opt,name=timelimit,proto3,oneof" json:"timelimit,omitempty"`
+	// The socket's rate limit, as `N/s`, `N/m` or `N/h`.
+	Ratelimit string `protobuf:"bytes,16,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
+	// How the gate decides which values belong to the same call. With `tracking`, all values must
+	// come from the same run. With `none`, the gate takes the oldest value of each input. If empty,
+	// values must come from the same run only if their inputs have a common upstream source.
 	Correlate string `protobuf:"bytes,17,opt,name=correlate,proto3" json:"correlate,omitempty"`
-	// `block` or `dead_letter`.
+	// What happens when the gate is full. `block` makes the upstream sockets wait, and `dead_letter`
+	// turns the excess values into dead letters.
 	Overflow string `protobuf:"bytes,18,opt,name=overflow,proto3" json:"overflow,omitempty"`
 	// Whether the socket is being deleted. It rejects new calls, and is removed when its last call
 	// completes.
@@ -1849,8 +1884,8 @@ type Socket struct {
 	// How long a message can wait at the gate for the other arguments, in milliseconds. If 0, there
 	// is no limit.
 	GateTimeout int64 `protobuf:"varint,20,opt,name=gate_timeout,json=gateTimeout,proto3" json:"gate_timeout,omitempty"`
-	// The routing key that the socket receives from its queue, or a pattern for a topic queue.
-	// Defaults to the socket's name.
+	// Selects the published messages that the socket receives from its queue. It is a routing key, or
+	// a pattern if the queue is a topic queue. Defaults to the socket's name.
 	Binding string `protobuf:"bytes,41,opt,name=binding,proto3" json:"binding,omitempty"`
 	// Error types that are not retried, in addition to those set on the processor.
 	NoRetry []string `protobuf:"bytes,42,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
@@ -1878,8 +1913,9 @@ type Socket struct {
 	ScheduleData string `protobuf:"bytes,33,opt,name=schedule_data,json=scheduleData,proto3" json:"schedule_data,omitempty"`
 	// Whether the schedule is paused. A paused schedule has no ticks.
 	SchedulePaused bool `protobuf:"varint,34,opt,name=schedule_paused,json=schedulePaused,proto3" json:"schedule_paused,omitempty"`
-	// The argument whose value is the mailbox key, or a path such as `order.customer`. Keys take
-	// turns. If empty, all calls share one key.
+	// The name of the argument whose value is the mailbox key, or a path into an argument, such as
+	// `order.customer`. Each key gets its own mailbox, and the mailboxes take turns to start calls.
+	// If empty, all calls share one key.
 	Per string `protobuf:"bytes,160,opt,name=per,proto3" json:"per,omitempty"`
 	// The maximum number of started calls for each key. If 0, there is no limit.
 	KeyConcurrency int32 `protobuf:"varint,161,opt,name=key_concurrency,json=keyConcurrency,proto3" json:"key_concurrency,omitempty"`
@@ -1887,21 +1923,27 @@ type Socket struct {
 	KeyRate string `protobuf:"bytes,162,opt,name=key_rate,json=keyRate,proto3" json:"key_rate,omitempty"`
 	// The maximum number of waiting calls for each key. If 0, there is no limit.
 	MaxWaiting int64 `protobuf:"varint,163,opt,name=max_waiting,json=maxWaiting,proto3" json:"max_waiting,omitempty"`
-	// What a new call does when its key is at its limit: `wait` (the default), `join` or `replace`.
+	// What happens to a new call when its key is at the concurrency limit. With `wait` (the default),
+	// the new call waits. With `join`, it shares the outcome of the unfinished call. With `replace`,
+	// it cancels the unfinished call.
 	Busy string `protobuf:"bytes,164,opt,name=busy,proto3" json:"busy,omitempty"`
-	// How long a key must receive no calls before its newest call starts, in milliseconds.
+	// A quiet period, in milliseconds. A key's newest call starts only after no further call has
+	// arrived for this long.
 	Debounce int64 `protobuf:"varint,165,opt,name=debounce,proto3" json:"debounce,omitempty"`
-	// The longest that `debounce` can postpone a key, in milliseconds. If 0, there is no limit.
+	// The maximum delay that `debounce` can cause if calls keep arriving, in milliseconds. If 0,
+	// there is no limit.
 	MaxWait int64 `protobuf:"varint,166,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"`
 	// How long a result is reused for calls with the same code and arguments, in milliseconds.
 	Cache int64 `protobuf:"varint,167,opt,name=cache,proto3" json:"cache,omitempty"`
-	// For an actor's method, how long an actor's state is retained without an open call, in
-	// milliseconds. If 0, it is retained indefinitely. All methods of a class have the same value.
+	// For an actor's method, how long an actor can be idle before its state is deleted, in
+	// milliseconds. An actor is idle while it has no unfinished calls. If 0, the state never expires.
+	// All methods of a class have the same value.
 	Expire int64 `protobuf:"varint,168,opt,name=expire,proto3" json:"expire,omitempty"`
-	// The kind of the socket's function. It follows the task.
+	// The kind of function that the socket calls. Flow copies it from the task.
 	Kind FunctionKind `protobuf:"varint,169,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
-	// The bytes of values and blobs that the socket's finished calls can retain. The oldest calls
-	// beyond this limit are deleted once they are ten minutes old. If 0, there is no limit.
+	// A limit on the total size of the values and blobs in the socket's finished calls, in bytes.
+	// Above the limit, the oldest calls are deleted, but not before they are ten minutes old. If 0,
+	// there is no limit.
 	KeepBytes     int64 `protobuf:"varint,220,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2234,7 +2276,8 @@ func (x *Socket) GetKeepBytes() int64 {
 // A connection from a source socket to a target socket.
 type Plug struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `RESULT`, `ERROR` or `ITEM`.
+	// What the plug forwards: `RESULT` (return values), `ERROR` (errors) or `ITEM` (the values that a
+	// generator yields).
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// The source socket's ID.
 	Source string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
@@ -2354,7 +2397,8 @@ type Task struct {
 	Module    string `protobuf:"bytes,2,opt,name=module,proto3" json:"module,omitempty"`
 	Gitrepo   string `protobuf:"bytes,3,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
 	Function  string `protobuf:"bytes,4,opt,name=function,proto3" json:"function,omitempty"`
-	Mixin     bool   `protobuf:"varint,5,opt,name=mixin,proto3" json:"mixin,omitempty"`
+	// Whether the function exists only as a code override, and not in the repository.
+	Mixin bool `protobuf:"varint,5,opt,name=mixin,proto3" json:"mixin,omitempty"`
 	// The function's source code in the repository.
 	Source string `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
 	// The code that overrides `source`.
@@ -2364,8 +2408,8 @@ type Task struct {
 	Kind FunctionKind `protobuf:"varint,9,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
 	// The settings that the function's decorators declare.
 	Settings []*Setting `protobuf:"bytes,10,rep,name=settings,proto3" json:"settings,omitempty"`
-	// Whether the current code lacks the function. The task remains for calls that are pinned to
-	// earlier code.
+	// Whether the function has been removed from the deployed code. The task is kept because durable
+	// calls that still run older code may call it.
 	Retired bool `protobuf:"varint,11,opt,name=retired,proto3" json:"retired,omitempty"`
 	// Set if the function is a webhook.
 	Webhook *Webhook `protobuf:"bytes,12,opt,name=webhook,proto3" json:"webhook,omitempty"`
@@ -2577,7 +2621,8 @@ type Setting struct {
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The value in the form that the matching command-line flag takes.
 	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
-	// Whether the value is not a literal. If so, `value` is its source code.
+	// Whether Flow could not read the value because it is an expression instead of a literal. If so,
+	// `value` is the expression's source code.
 	Unread        bool `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2752,13 +2797,14 @@ type Node struct {
 	DownSince int64 `protobuf:"varint,15,opt,name=down_since,json=downSince,proto3" json:"down_since,omitempty"`
 	// The highest feature level that the node's build supports.
 	FeatureLevel uint32 `protobuf:"varint,16,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
-	// The time since which the node has supported that level, in Unix microseconds (log time), or 0
-	// if unknown.
+	// When the node began to support that level, in Unix microseconds (log time), or 0 if unknown.
 	LevelSince int64 `protobuf:"varint,17,opt,name=level_since,json=levelSince,proto3" json:"level_since,omitempty"`
 	// The labels that the node was started with, each as `KEY=VALUE`.
 	Labels []string `protobuf:"bytes,31,rep,name=labels,proto3" json:"labels,omitempty"`
-	// How functions are isolated from the node's files and from each other's files. One of `user`,
-	// `others`, `space`, `admins` or `none`. Empty if the node runs an earlier release.
+	// The node's isolation mode. `user` isolates all functions, and `others` isolates only untrusted
+	// code. `space` hides the node's files, and runs only trusted code. `admins` cannot hide the
+	// files, and runs only code from admins. `none` isolates nothing. Empty if the node runs an
+	// earlier release.
 	Isolation string `protobuf:"bytes,30,opt,name=isolation,proto3" json:"isolation,omitempty"`
 	// `server` for a node that holds data and runs no calls, or `worker` for a node that runs calls
 	// and holds no data. Empty for a node that does both.
@@ -3206,14 +3252,14 @@ type Deployment struct {
 	Epoch uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// The number of slots that can accept calls.
 	Running int32 `protobuf:"varint,6,opt,name=running,proto3" json:"running,omitempty"`
-	// The status of the code that will replace the serving code: `building`, `ready` or `failed`.
-	// Empty if there is no such code or its build has not started.
+	// During a code update, the status of the new code on this node: `building`, `ready` or `failed`.
+	// Empty if there is no update, or if the build has not started.
 	NextStatus string `protobuf:"bytes,7,opt,name=next_status,json=nextStatus,proto3" json:"next_status,omitempty"`
 	// The reason for `nextStatus`.
 	NextMessage string `protobuf:"bytes,8,opt,name=next_message,json=nextMessage,proto3" json:"next_message,omitempty"`
 	// Whether the deployment failed because its environment could not be built.
 	Unbuilt bool `protobuf:"varint,9,opt,name=unbuilt,proto3" json:"unbuilt,omitempty"`
-	// The number of slots that reserve their CPU and worker.
+	// The number of slots that keep their CPU and worker even when idle.
 	Kept          int32 `protobuf:"varint,10,opt,name=kept,proto3" json:"kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3338,7 +3384,8 @@ type User struct {
 	Service bool `protobuf:"varint,7,opt,name=service,proto3" json:"service,omitempty"`
 	// The password. Used only in requests. Nodes store only its hash.
 	Password string `protobuf:"bytes,8,opt,name=password,proto3" json:"password,omitempty"`
-	// Whether the user also owns what was created under this owner name before the account existed.
+	// Whether the user also owns anything that was created under the same name before this account
+	// existed.
 	Inherits bool `protobuf:"varint,9,opt,name=inherits,proto3" json:"inherits,omitempty"`
 	// Set if the user logs in with OpenID Connect. Only a login can create such a user.
 	Oidc          *OIDCAccount `protobuf:"bytes,130,opt,name=oidc,proto3" json:"oidc,omitempty"`
@@ -3825,8 +3872,8 @@ type Quota struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The names of the processors, with `*` as a wildcard.
 	Processors []string `protobuf:"bytes,1,rep,name=processors,proto3" json:"processors,omitempty"`
-	// The limit on the sum of each processor's slots times its CPUs per call. If 0, CPUs are not
-	// limited.
+	// The maximum number of CPUs for all of these processors together. A processor uses its number of
+	// slots multiplied by its CPUs per call. If 0, CPUs are not limited.
 	Cpus float64 `protobuf:"fixed64,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	// The limits on named resources, such as `gpu`. A resource that is not listed is not limited.
 	Resources     map[string]float64 `protobuf:"bytes,3,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
@@ -3885,7 +3932,7 @@ func (x *Quota) GetResources() map[string]float64 {
 	return nil
 }
 
-// An audit log entry, which records a change to the model, who made it and when.
+// An audit log entry, which records a configuration change, who made it and when.
 type Audited struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The index of the meta log entry.
@@ -4037,8 +4084,9 @@ func (x *Audited) GetCommit() string {
 }
 
 type Privilege struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Right         string                 `protobuf:"bytes,1,opt,name=right,proto3" json:"right,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of a permission, such as `RUN_TASK`.
+	Right         string `protobuf:"bytes,1,opt,name=right,proto3" json:"right,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4265,9 +4313,11 @@ type SinkProgress struct {
 	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
 	// The sequence number of the next call to export. A socket's calls are numbered in order of
 	// completion.
-	Next    uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
-	Arrived int64  `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"`
-	Missed  int64  `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`
+	Next uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
+	// The number of calls exported so far.
+	Arrived int64 `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	// The number of calls that will never be exported.
+	Missed int64 `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`
 	// Why the sink is not accepting the call. Empty if there is no error.
 	Error string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
 	// When the sink started failing, in Unix microseconds (log time), or 0 if it is not failing.
@@ -4416,11 +4466,11 @@ type Network struct {
 	DeadCalls int64 `protobuf:"varint,54,opt,name=dead_calls,json=deadCalls,proto3" json:"dead_calls,omitempty"`
 	// The feature level that nodes can use. It never decreases.
 	FeatureLevel uint32 `protobuf:"varint,55,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
-	// Whether the network is paused. Slots and schedule ticks are suspended until it is resumed.
+	// Whether the network is paused. While it is paused, calls do not run and schedules do not fire.
 	Paused bool `protobuf:"varint,56,opt,name=paused,proto3" json:"paused,omitempty"`
 	// When the latest recorded backup started, in Unix microseconds, or 0 if there is none.
 	BackupAt int64 `protobuf:"varint,57,opt,name=backup_at,json=backupAt,proto3" json:"backup_at,omitempty"`
-	// The IDs of the networks from whose backups this network was restored, oldest first.
+	// If the network was restored from a backup, its earlier IDs, oldest first.
 	FormerIds []string `protobuf:"bytes,58,rep,name=former_ids,json=formerIds,proto3" json:"former_ids,omitempty"`
 	// `closed` requires authentication and enforces permissions. `open` allows every client to do
 	// everything. An empty value means `open`.
@@ -5018,7 +5068,8 @@ func (x *Repository) GetHostKey() string {
 // A named group of nodes. A scheduler's processors run only on its nodes.
 type Scheduler struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The placement strategy, `BALANCED` or `EFFICIENT`.
+	// How slots are placed. `BALANCED` spreads them across the nodes, and `EFFICIENT` fills one node
+	// at a time.
 	Strategy      string `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

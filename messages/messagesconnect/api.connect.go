@@ -260,17 +260,18 @@ type TasksClient interface {
 	Run(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
 	// Submits a call and returns when it is stored durably.
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// Submits up to 4,096 calls to one socket as one durable unit.
+	// Submits up to 4,096 calls to one socket. Either all of the calls are stored, or none are.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
-	// Durably submits up to 4,096 calls, batches and workflows, and returns an ID or an error for
-	// each. Items for the same socket are applied in order, as are all workflows.
+	// Submits up to 4,096 items, and returns an ID or an error for each. An item is a call, a batch
+	// or a workflow. Items for the same socket are stored in request order. Workflows are also stored
+	// in request order.
 	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
-	// Waits for up to 4,096 calls or batches. Returns the completed calls as soon as there is one, or
-	// an empty response after the timeout.
+	// Waits for up to 4,096 calls or batches. As soon as any of the calls has completed, returns all
+	// completed calls. If the timeout expires first, the response is empty.
 	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
-	// Publishes data to the sockets of a queue that match the routing key, and returns when it is
-	// stored durably. Either all matching sockets receive the data or none do. Each socket gets its
-	// own call, whose tracking ID is the ID of the publish.
+	// Publishes a message to a queue, and returns when the message is stored durably. The queue
+	// creates one call for each socket that matches the routing key. Either all of these calls are
+	// created, or none are. Their tracking ID is the message's ID.
 	Publish(context.Context, *connect.Request[messages.PublishRequest]) (*connect.Response[messages.PublishResponse], error)
 	// Submits calls over a stream and returns results as they become available. Use tags to match
 	// responses to requests.
@@ -312,7 +313,7 @@ type TasksClient interface {
 	Listen(context.Context, *connect.Request[messages.ListenRequest]) (*connect.ServerStreamForClient[messages.Notice], error)
 	// Returns the output that a call's attempts have printed.
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
-	// Streams the existing output of a call's attempts, and then new output until the call completes.
+	// Streams a call's output. Sends the output so far, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest]) (*connect.ServerStreamForClient[messages.LogPiece], error)
 }
 
@@ -654,17 +655,18 @@ type TasksHandler interface {
 	Run(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
 	// Submits a call and returns when it is stored durably.
 	Submit(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error)
-	// Submits up to 4,096 calls to one socket as one durable unit.
+	// Submits up to 4,096 calls to one socket. Either all of the calls are stored, or none are.
 	SubmitBatch(context.Context, *connect.Request[messages.SubmitBatchRequest]) (*connect.Response[messages.SubmitBatchResponse], error)
-	// Durably submits up to 4,096 calls, batches and workflows, and returns an ID or an error for
-	// each. Items for the same socket are applied in order, as are all workflows.
+	// Submits up to 4,096 items, and returns an ID or an error for each. An item is a call, a batch
+	// or a workflow. Items for the same socket are stored in request order. Workflows are also stored
+	// in request order.
 	Send(context.Context, *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error)
-	// Waits for up to 4,096 calls or batches. Returns the completed calls as soon as there is one, or
-	// an empty response after the timeout.
+	// Waits for up to 4,096 calls or batches. As soon as any of the calls has completed, returns all
+	// completed calls. If the timeout expires first, the response is empty.
 	Wait(context.Context, *connect.Request[messages.WaitRequest]) (*connect.Response[messages.WaitResponse], error)
-	// Publishes data to the sockets of a queue that match the routing key, and returns when it is
-	// stored durably. Either all matching sockets receive the data or none do. Each socket gets its
-	// own call, whose tracking ID is the ID of the publish.
+	// Publishes a message to a queue, and returns when the message is stored durably. The queue
+	// creates one call for each socket that matches the routing key. Either all of these calls are
+	// created, or none are. Their tracking ID is the message's ID.
 	Publish(context.Context, *connect.Request[messages.PublishRequest]) (*connect.Response[messages.PublishResponse], error)
 	// Submits calls over a stream and returns results as they become available. Use tags to match
 	// responses to requests.
@@ -706,7 +708,7 @@ type TasksHandler interface {
 	Listen(context.Context, *connect.Request[messages.ListenRequest], *connect.ServerStream[messages.Notice]) error
 	// Returns the output that a call's attempts have printed.
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
-	// Streams the existing output of a call's attempts, and then new output until the call completes.
+	// Streams a call's output. Sends the output so far, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest], *connect.ServerStream[messages.LogPiece]) error
 }
 
@@ -1046,7 +1048,8 @@ type ObjectsClient interface {
 	Create(context.Context, *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Updates the specified fields of an object. Other fields are unchanged.
 	Update(context.Context, *connect.Request[messages.UpdateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Deletes an object. If the object is still in use, the error names what uses it.
+	// Deletes an object. If the object is still in use, the request fails, and the error says what
+	// uses the object.
 	Delete(context.Context, *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Returns an object by name or ID.
 	Get(context.Context, *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -1075,14 +1078,15 @@ type ObjectsClient interface {
 	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
 	// Lists flows, least healthy first. A flow is a group of sockets connected by plugs.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
-	// Saves the positions of sockets in a graph view. This does not change any object or its version.
+	// Saves where sockets are drawn in a graph of the web UI. This does not change any object or its
+	// version.
 	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Lists the latest commits on a processor's branch.
 	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
 	// Lists the last 16 code overrides of a function.
 	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
-	// Commits files to a repository that the network stores, and creates the repository if the
-	// commit has no parent. It does not deploy the commit.
+	// Adds a commit to a stored repository (a git repository that the network itself hosts). A commit
+	// without a parent creates the repository. The commit is not deployed.
 	CommitFiles(context.Context, *connect.Request[messages.CommitFilesRequest]) (*connect.Response[messages.CommitFilesResponse], error)
 	// Returns commits of a stored repository with their files, newest first.
 	ReadRepository(context.Context, *connect.Request[messages.ReadRepositoryRequest]) (*connect.Response[messages.ReadRepositoryResponse], error)
@@ -1395,7 +1399,8 @@ type ObjectsHandler interface {
 	Create(context.Context, *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Updates the specified fields of an object. Other fields are unchanged.
 	Update(context.Context, *connect.Request[messages.UpdateRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Deletes an object. If the object is still in use, the error names what uses it.
+	// Deletes an object. If the object is still in use, the request fails, and the error says what
+	// uses the object.
 	Delete(context.Context, *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Returns an object by name or ID.
 	Get(context.Context, *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -1424,14 +1429,15 @@ type ObjectsHandler interface {
 	GetRates(context.Context, *connect.Request[messages.GetRatesRequest]) (*connect.Response[messages.NetworkRates], error)
 	// Lists flows, least healthy first. A flow is a group of sockets connected by plugs.
 	ListFlows(context.Context, *connect.Request[messages.ListFlowsRequest]) (*connect.Response[messages.ListFlowsResponse], error)
-	// Saves the positions of sockets in a graph view. This does not change any object or its version.
+	// Saves where sockets are drawn in a graph of the web UI. This does not change any object or its
+	// version.
 	Place(context.Context, *connect.Request[messages.PlaceRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Lists the latest commits on a processor's branch.
 	ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error)
 	// Lists the last 16 code overrides of a function.
 	ListVersions(context.Context, *connect.Request[messages.ListVersionsRequest]) (*connect.Response[messages.ListVersionsResponse], error)
-	// Commits files to a repository that the network stores, and creates the repository if the
-	// commit has no parent. It does not deploy the commit.
+	// Adds a commit to a stored repository (a git repository that the network itself hosts). A commit
+	// without a parent creates the repository. The commit is not deployed.
 	CommitFiles(context.Context, *connect.Request[messages.CommitFilesRequest]) (*connect.Response[messages.CommitFilesResponse], error)
 	// Returns commits of a stored repository with their files, newest first.
 	ReadRepository(context.Context, *connect.Request[messages.ReadRepositoryRequest]) (*connect.Response[messages.ReadRepositoryResponse], error)
@@ -1748,10 +1754,10 @@ type OperationsClient interface {
 	// Records that a backup has been stored at its destination. GetNetwork reports the latest
 	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Suspends all slots and schedule ticks until Resume is called. Calls submitted during the pause
-	// wait.
+	// Pauses the whole network. Calls do not run and schedules do not fire until you call Resume. You
+	// can still submit calls, and they wait in their mailboxes.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Restores slots and schedule ticks after Pause.
+	// Resumes the network after Pause.
 	Resume(context.Context, *connect.Request[messages.ResumeRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Immediately raises the network's feature level to the highest level that all nodes support.
 	FinishUpgrade(context.Context, *connect.Request[messages.FinishUpgradeRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -1857,10 +1863,10 @@ type OperationsHandler interface {
 	// Records that a backup has been stored at its destination. GetNetwork reports the latest
 	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Suspends all slots and schedule ticks until Resume is called. Calls submitted during the pause
-	// wait.
+	// Pauses the whole network. Calls do not run and schedules do not fire until you call Resume. You
+	// can still submit calls, and they wait in their mailboxes.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
-	// Restores slots and schedule ticks after Pause.
+	// Resumes the network after Pause.
 	Resume(context.Context, *connect.Request[messages.ResumeRequest]) (*connect.Response[messages.ObjectResponse], error)
 	// Immediately raises the network's feature level to the highest level that all nodes support.
 	FinishUpgrade(context.Context, *connect.Request[messages.FinishUpgradeRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -1974,9 +1980,10 @@ type AccessClient interface {
 	RevokeTokens(context.Context, *connect.Request[messages.RevokeTokensRequest]) (*connect.Response[messages.RevokeTokensResponse], error)
 	// Creates an invite that a node on another machine can use to join the network.
 	Invite(context.Context, *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error)
-	// Returns the network's secret to an invited node.
+	// Exchanges an invite for the secret that the network's nodes share. A new node calls this
+	// method.
 	Join(context.Context, *connect.Request[messages.JoinRequest]) (*connect.Response[messages.JoinResponse], error)
-	// Lists the audit log of changes to the model, newest first.
+	// Lists the audit log of configuration changes, newest first.
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
 	// Replaces the network's secret. The response lists each node that did not receive the new
 	// secret.
@@ -2165,9 +2172,10 @@ type AccessHandler interface {
 	RevokeTokens(context.Context, *connect.Request[messages.RevokeTokensRequest]) (*connect.Response[messages.RevokeTokensResponse], error)
 	// Creates an invite that a node on another machine can use to join the network.
 	Invite(context.Context, *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error)
-	// Returns the network's secret to an invited node.
+	// Exchanges an invite for the secret that the network's nodes share. A new node calls this
+	// method.
 	Join(context.Context, *connect.Request[messages.JoinRequest]) (*connect.Response[messages.JoinResponse], error)
-	// Lists the audit log of changes to the model, newest first.
+	// Lists the audit log of configuration changes, newest first.
 	ListAudit(context.Context, *connect.Request[messages.ListAuditRequest]) (*connect.Response[messages.ListAuditResponse], error)
 	// Replaces the network's secret. The response lists each node that did not receive the new
 	// secret.
@@ -2340,9 +2348,9 @@ func (UnimplementedAccessHandler) CheckClosing(context.Context, *connect.Request
 
 // WorkflowsClient is a client for the flow.v1.Workflows service.
 type WorkflowsClient interface {
-	// Reruns a completed workflow as a new workflow, either from the point of failure or from a
-	// specified part. Earlier results are reused. A workflow can be rerun from the point of failure
-	// only once.
+	// Runs a completed workflow again, as a new workflow. The rerun starts where the original failed,
+	// or at a part that you choose, and reuses the results of earlier parts. To rerun the same
+	// workflow a second time, you must choose the part or supply a new input.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
 	// suspended.
@@ -2358,8 +2366,8 @@ type WorkflowsClient interface {
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
 	// Validates a workflow as Tasks/Submit would, and returns its tree. Nothing is stored or run.
 	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Waits until a workflow's result list has elements that the client has not received, and returns
-	// those elements.
+	// Reads a workflow's result incrementally, if that result is a list. Waits until there are
+	// elements that the client does not have yet, and returns them.
 	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 	// Evaluates an expression with the values of an earlier run, or with given values. The limits are
 	// the same as in a workflow. Nothing is stored.
@@ -2509,9 +2517,9 @@ func (c *workflowsClient) Convert(ctx context.Context, req *connect.Request[mess
 
 // WorkflowsHandler is an implementation of the flow.v1.Workflows service.
 type WorkflowsHandler interface {
-	// Reruns a completed workflow as a new workflow, either from the point of failure or from a
-	// specified part. Earlier results are reused. A workflow can be rerun from the point of failure
-	// only once.
+	// Runs a completed workflow again, as a new workflow. The rerun starts where the original failed,
+	// or at a part that you choose, and reuses the results of earlier parts. To rerun the same
+	// workflow a second time, you must choose the part or supply a new input.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
 	// suspended.
@@ -2527,8 +2535,8 @@ type WorkflowsHandler interface {
 	Get(context.Context, *connect.Request[messages.GetWorkflowRequest]) (*connect.Response[messages.WorkflowInfo], error)
 	// Validates a workflow as Tasks/Submit would, and returns its tree. Nothing is stored or run.
 	Check(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.WorkflowInfo], error)
-	// Waits until a workflow's result list has elements that the client has not received, and returns
-	// those elements.
+	// Reads a workflow's result incrementally, if that result is a list. Waits until there are
+	// elements that the client does not have yet, and returns them.
 	Members(context.Context, *connect.Request[messages.MembersRequest]) (*connect.Response[messages.MembersResponse], error)
 	// Evaluates an expression with the values of an earlier run, or with given values. The limits are
 	// the same as in a workflow. Nothing is stored.
@@ -2678,7 +2686,7 @@ func (UnimplementedWorkflowsHandler) Convert(context.Context, *connect.Request[m
 
 // MailboxesClient is a client for the flow.v1.Mailboxes service.
 type MailboxesClient interface {
-	// Lists the keys that have open calls or overrides, in no particular order.
+	// Lists the keys that have unfinished calls or their own settings, in no particular order.
 	List(context.Context, *connect.Request[messages.ListMailboxesRequest]) (*connect.Response[messages.ListMailboxesResponse], error)
 	// Overrides the concurrency or rate of one key, or pauses it.
 	Update(context.Context, *connect.Request[messages.UpdateMailboxRequest]) (*connect.Response[messages.Mailbox], error)
@@ -2728,7 +2736,7 @@ func (c *mailboxesClient) Update(ctx context.Context, req *connect.Request[messa
 
 // MailboxesHandler is an implementation of the flow.v1.Mailboxes service.
 type MailboxesHandler interface {
-	// Lists the keys that have open calls or overrides, in no particular order.
+	// Lists the keys that have unfinished calls or their own settings, in no particular order.
 	List(context.Context, *connect.Request[messages.ListMailboxesRequest]) (*connect.Response[messages.ListMailboxesResponse], error)
 	// Overrides the concurrency or rate of one key, or pauses it.
 	Update(context.Context, *connect.Request[messages.UpdateMailboxRequest]) (*connect.Response[messages.Mailbox], error)
@@ -2778,13 +2786,15 @@ func (UnimplementedMailboxesHandler) Update(context.Context, *connect.Request[me
 
 // ActorsClient is a client for the flow.v1.Actors service.
 type ActorsClient interface {
-	// Lists the actors of a class that have state, in no particular order.
+	// Lists a class's actors, in no particular order. Only actors with stored state are listed.
 	List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
-	// Returns an actor's state, mailbox and reminders. Every ID exists, with or without state.
+	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
+	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Replaces an actor's state. Fails with CONFLICT while a call holds the actor.
+	// Replaces an actor's state. Fails with CONFLICT while one of the actor's calls is in progress.
 	Set(context.Context, *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Deletes an actor's state and reminders. Fails with CONFLICT while a call holds the actor.
+	// Deletes an actor's state and reminders. Fails with CONFLICT while one of the actor's calls is
+	// in progress.
 	Delete(context.Context, *connect.Request[messages.DeleteActorRequest]) (*connect.Response[messages.ActorInfo], error)
 }
 
@@ -2856,13 +2866,15 @@ func (c *actorsClient) Delete(ctx context.Context, req *connect.Request[messages
 
 // ActorsHandler is an implementation of the flow.v1.Actors service.
 type ActorsHandler interface {
-	// Lists the actors of a class that have state, in no particular order.
+	// Lists a class's actors, in no particular order. Only actors with stored state are listed.
 	List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
-	// Returns an actor's state, mailbox and reminders. Every ID exists, with or without state.
+	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
+	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Replaces an actor's state. Fails with CONFLICT while a call holds the actor.
+	// Replaces an actor's state. Fails with CONFLICT while one of the actor's calls is in progress.
 	Set(context.Context, *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Deletes an actor's state and reminders. Fails with CONFLICT while a call holds the actor.
+	// Deletes an actor's state and reminders. Fails with CONFLICT while one of the actor's calls is
+	// in progress.
 	Delete(context.Context, *connect.Request[messages.DeleteActorRequest]) (*connect.Response[messages.ActorInfo], error)
 }
 
@@ -2936,8 +2948,9 @@ func (UnimplementedActorsHandler) Delete(context.Context, *connect.Request[messa
 type JournalsClient interface {
 	// Returns the status of a durable call and a page of its turns.
 	Get(context.Context, *connect.Request[messages.GetJournalRequest]) (*connect.Response[messages.Journal], error)
-	// Replays a durable call on the current code, and moves its pin if every turn matches. Waits for
-	// the replay, and fails with CONFLICT if it does not match.
+	// Switches a durable call to the code that is deployed now. Flow first replays the call's journal
+	// with the new code, and this method waits for the replay. If the new code does not behave as the
+	// journal recorded, the method fails with CONFLICT, and the call keeps its old code.
 	Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error)
 }
 
@@ -2987,8 +3000,9 @@ func (c *journalsClient) Upgrade(ctx context.Context, req *connect.Request[messa
 type JournalsHandler interface {
 	// Returns the status of a durable call and a page of its turns.
 	Get(context.Context, *connect.Request[messages.GetJournalRequest]) (*connect.Response[messages.Journal], error)
-	// Replays a durable call on the current code, and moves its pin if every turn matches. Waits for
-	// the replay, and fails with CONFLICT if it does not match.
+	// Switches a durable call to the code that is deployed now. Flow first replays the call's journal
+	// with the new code, and this method waits for the replay. If the new code does not behave as the
+	// journal recorded, the method fails with CONFLICT, and the call keeps its old code.
 	Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error)
 }
 
@@ -3036,8 +3050,9 @@ func (UnimplementedJournalsHandler) Upgrade(context.Context, *connect.Request[me
 
 // GeneratorsClient is a client for the flow.v1.Generators service.
 type GeneratorsClient interface {
-	// Waits until a call has items from an offset on, or has completed, and returns a page of them.
-	// Fails with GONE if the item at that offset has been dropped.
+	// Returns a page of a call's items, starting at an offset. If there are none yet, waits until the
+	// call yields an item or completes. Fails with GONE if the item at the offset is no longer
+	// stored.
 	Items(context.Context, *connect.Request[messages.ItemsRequest]) (*connect.Response[messages.ItemsResponse], error)
 }
 
@@ -3073,8 +3088,9 @@ func (c *generatorsClient) Items(ctx context.Context, req *connect.Request[messa
 
 // GeneratorsHandler is an implementation of the flow.v1.Generators service.
 type GeneratorsHandler interface {
-	// Waits until a call has items from an offset on, or has completed, and returns a page of them.
-	// Fails with GONE if the item at that offset has been dropped.
+	// Returns a page of a call's items, starting at an offset. If there are none yet, waits until the
+	// call yields an item or completes. Fails with GONE if the item at the offset is no longer
+	// stored.
 	Items(context.Context, *connect.Request[messages.ItemsRequest]) (*connect.Response[messages.ItemsResponse], error)
 }
 
@@ -3113,9 +3129,9 @@ type MetricsClient interface {
 	// Returns call counts, durations and queue times over a time range, for some sockets or for all
 	// function calls together.
 	Query(context.Context, *connect.Request[messages.QueryMetricsRequest]) (*connect.Response[messages.MetricsReport], error)
-	// Streams the result of a query that has no `until`. The first message is the whole result. Later
-	// messages have every series, but only the points that have changed. They are sent at most once a
-	// second.
+	// Streams live updates to the result of a query. The query must not set `until`. The first
+	// message is the whole result. Each later message lists every series, but includes only the
+	// points that have changed. Messages are sent at most once a second.
 	Watch(context.Context, *connect.Request[messages.QueryMetricsRequest]) (*connect.ServerStreamForClient[messages.MetricsReport], error)
 	// Returns the health of sockets, least healthy first.
 	GetHealth(context.Context, *connect.Request[messages.GetHealthRequest]) (*connect.Response[messages.HealthReport], error)
@@ -3194,9 +3210,9 @@ type MetricsHandler interface {
 	// Returns call counts, durations and queue times over a time range, for some sockets or for all
 	// function calls together.
 	Query(context.Context, *connect.Request[messages.QueryMetricsRequest]) (*connect.Response[messages.MetricsReport], error)
-	// Streams the result of a query that has no `until`. The first message is the whole result. Later
-	// messages have every series, but only the points that have changed. They are sent at most once a
-	// second.
+	// Streams live updates to the result of a query. The query must not set `until`. The first
+	// message is the whole result. Each later message lists every series, but includes only the
+	// points that have changed. Messages are sent at most once a second.
 	Watch(context.Context, *connect.Request[messages.QueryMetricsRequest], *connect.ServerStream[messages.MetricsReport]) error
 	// Returns the health of sockets, least healthy first.
 	GetHealth(context.Context, *connect.Request[messages.GetHealthRequest]) (*connect.Response[messages.HealthReport], error)
@@ -3376,7 +3392,7 @@ type ComposeClient interface {
 	Export(context.Context, *connect.Request[messages.ExportRequest]) (*connect.Response[messages.ExportResponse], error)
 	// Returns the changes that Apply would make, without making them.
 	Plan(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
-	// Atomically updates the model to match a document.
+	// Atomically changes the network's objects to match a document.
 	Apply(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
 }
 
@@ -3440,7 +3456,7 @@ type ComposeHandler interface {
 	Export(context.Context, *connect.Request[messages.ExportRequest]) (*connect.Response[messages.ExportResponse], error)
 	// Returns the changes that Apply would make, without making them.
 	Plan(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
-	// Atomically updates the model to match a document.
+	// Atomically changes the network's objects to match a document.
 	Apply(context.Context, *connect.Request[messages.ComposeRequest]) (*connect.Response[messages.ComposePlan], error)
 }
 

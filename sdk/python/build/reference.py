@@ -22,8 +22,21 @@ INTRODUCTION = """\
 
 This page lists the public API of the package `elasticcode`. The [Python guide](../guides/python.md)
 shows how to install and use it. [Python functions](functions.md) describes how workers run your
-code, and lists the settings of `@task`. [Concepts](../concepts.md) explains terms such as network,
-socket and durable function."""
+code, and lists the settings of `@task`.
+
+The page uses these [terms](../concepts.md):
+
+- A **network** is a Flow cluster, and a **node** is one of its servers.
+- A **processor** is a deployed module. Each of its functions has a **socket**, which is the address
+  that you send calls to.
+- A call is **durable** once the network has stored it on disk. A **durable function** is something
+  else: a function that resumes where it left off after a crash.
+- A **workflow** is a tree of **parts**. A **step** is a part that calls one function, and an
+  **event** is a part that waits for an answer, such as an approval. A **path**, such as `1.0`, is a
+  part's position in the tree.
+- An **actor** is an instance of a class, whose state Flow stores between calls. A method
+  **commits** when it has returned and Flow has stored its changes.
+- A **blob** is binary data, such as a file, that is stored outside a call's JSON."""
 
 # Each section has a title, the module that users import from, and its definitions as module.name.
 SECTIONS = (

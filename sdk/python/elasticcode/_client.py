@@ -132,8 +132,9 @@ class Network:
     def ask(self, method: str, request: Mapping[str, Any], wait: float = 0.0, patience: float = RETRY_TIMEOUT, parent: str = "") -> dict[str, Any]:
         """Sends an API request that is safe to retry, such as `Objects/Get`, and returns the JSON response.
 
-        The node may wait for `wait` seconds before it responds. Failures are retried for `patience` seconds. `parent`
-        is the ID of the call whose function sends the request.
+        For a method that blocks, such as `Tasks/Result`, set `wait` to the number of seconds that the node may take to
+        respond. A failed request is retried for up to `patience` seconds. If a deployed function sends the request,
+        `parent` is the ID of that function's call.
         """
         return Request(self, method, request, wait=wait, retry_for=patience, parent=parent).run()
 

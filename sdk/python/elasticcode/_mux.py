@@ -317,8 +317,10 @@ def owner() -> str:
 def flush() -> None:
     """Waits until all calls that this process has submitted so far are durable.
 
-    If the network rejected any of the calls, the first error that your program has not yet read is raised. Inside a
-    function that runs on a worker, `flush()` covers only the calls that the running call submitted.
+    If the network rejected any of the calls, `flush()` raises the first error. It skips errors that your program has
+    already read.
+
+    Inside a deployed function, `flush()` waits only for the calls that the current invocation submitted.
 
     `flush()` blocks, so in a coroutine use `await asyncio.to_thread(flush)`.
     """

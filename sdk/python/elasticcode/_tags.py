@@ -25,10 +25,11 @@ _marked: dict[int, object] = getattr(sys.modules.get("flow_runner"), "blobs", {}
 
 
 def blob(value: T) -> T:
-    """Returns a view of a numpy array, pandas DataFrame or pandas Series that is sent in binary form, not as JSON.
+    """Marks a numpy array, pandas DataFrame or pandas Series to be sent in binary form instead of as JSON. Returns a
+    view of the value, which you pass or return in its place.
 
     The receiver gets the same type, with its shape, index and dtypes. Bytes, files, polars DataFrames and Arrow tables
-    are always sent in binary form, and are returned unchanged. See [Values](values.md) for the limits.
+    are always sent in binary form, so `blob()` returns them unchanged. See [Values](values.md) for the limits.
     """
     data: Any = value
     if is_data(data) and not is_a(data, "numpy.ma.MaskedArray"):

@@ -28,7 +28,8 @@ def upload(value: object) -> Blob | Directory:
     """Stores bytes, an array, a table, a `File` or a `Directory` in the network, and returns a reference to it.
 
     You can pass the reference to any number of calls without transferring the data again. The functions receive the
-    original type. The upload expires after 24 hours, but each call that uses it retains the data.
+    original type. You can use the reference in new calls for 24 hours. A call that has received the data keeps it for
+    as long as the call is retained.
     """
     if not (_tags.is_blob(value) or _tags.is_data(value)):
         raise TypeError(f"upload() takes bytes, a numpy array, a table, a File or a Directory, not {type(value).__name__}")

@@ -95,7 +95,8 @@ def webhook(
 
     `verify` names the signature scheme: `"standard"`, `"github"`, `"stripe"`, `"slack"` or `"shopify"`. `secret` is the
     name of the stored secret that contains the signing key, or a list of two names. Without `verify`, a request needs
-    the same authentication as any other call. With `verify="none"`, anyone can send one after an admin has approved it.
+    the same authentication as any other call. With `verify="none"`, anyone can send requests, but an admin must first
+    allow this with `--public-hooks`.
 
     The node responds with 202 when the call is durable. With `wait=True`, it responds with the function's return
     value instead. `methods` lists the allowed HTTP methods, and defaults to POST. The other settings are those of

@@ -121,13 +121,16 @@ def task(
 def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, **settings: Any) -> Any:
     """A decorator that configures a function's socket.
 
-    `flowcli spawn` reads the settings from the source code, so they must be literals. In an app (`--app` or
-    `--django`) they can be expressions, and `name` replaces the socket's name. Settings that a user has changed on the
-    socket take precedence.
+    `flowcli spawn` reads the settings from the source code, so they must be literals. If you deploy with `--app` or
+    `--django`, Flow imports the code instead. The settings can then be expressions, and you can choose the socket's
+    name with `name`.
 
-    Calling the decorated function directly still runs it in the current process. To run it remotely, use the methods
-    that the decorator adds from the function's `Socket`: `enqueue` (alias `delay`), `aenqueue`, `submit`, `options`,
-    `step` and `map`. The result of a remote call is converted to the function's return annotation.
+    If a user changes a setting directly on the socket, that value overrides the one in the decorator.
+
+    Calling the decorated function directly still runs it in the current process. To run it remotely, use one of the
+    `Socket` methods that the decorator adds to the function: `enqueue` (alias `delay`), `aenqueue`, `submit`,
+    `options`, `step` and `map`. The result of a remote call is converted to the type in the function's return
+    annotation.
 
     With `convert=True` the arguments are converted too, for example to a data class, a pydantic model or a date.
 
@@ -272,8 +275,8 @@ class Call:
         """Reports the call's progress, which `Result.progress`, `flowcli ls call` and `flowcli workflow show` display.
         Each report replaces the previous one. It takes a few microseconds, so you can call this method in a tight loop.
 
-        `data` is a JSON value. It can have up to 4 KiB together with `message`. If the last report has a message or
-        data, it is stored with the call's outcome.
+        `data` is a JSON value. `data` and `message` can total at most 4 KiB. If the last report has a message or data,
+        it is stored with the call's outcome.
         """
         if not (done >= 0 and total >= 0):
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")

@@ -1,6 +1,7 @@
 """Decorators that declare a processor for a class, and a socket for each decorated function.
 
-The bodies of these functions are not uploaded. The repository's function with the same name runs instead.
+The decorated functions are only placeholders, and their code is not uploaded. Each socket runs the function of the same
+name from the processor's git repository.
 """
 
 from __future__ import annotations
@@ -27,8 +28,8 @@ def socket(name: str, *, arguments: bool = False, **options: Any) -> Callable[[F
 
 
 def plug(name: str, target: str, **options: Any) -> Callable[[F], F]:
-    """Declares a plug, which forwards the results of the decorated function to the socket `target`, which must be
-    declared first.
+    """Declares a plug, which forwards the decorated function's results to the socket `target`. Declare that socket
+    first.
     """
 
     def mark(function: F) -> F:

@@ -71,7 +71,8 @@ class RemoteError(FlowError):
     """A call failed. `__cause__` has the remote traceback.
 
     The error is also an instance of the original exception's class, so `except ValueError` catches a remote
-    `ValueError`. If this process has not imported that class, the nearest base class that it has imported is used.
+    `ValueError`. This works only for classes that your process has imported. For any other class, the error is an
+    instance of its nearest imported base class.
     """
 
     type: str = ""  # the exception's qualified class name, or a failure type such as `timeout`, `crash` or `quarantined`

@@ -102,12 +102,14 @@ class Result(Generic[R]):
 
     @property
     def progress(self) -> Progress:
-        """How much of the work is done. For a running function, these are the last values that it passed to
-        `this_call().progress()`. For a workflow, they are the number of completed steps and the number of steps that
-        are known so far. A map counts as one step until its input list is known. A workflow with a single step, such as
-        a call with `options(retries=…)`, reports the progress of that step's function while it runs.
+        """The call's progress, as `(done, total)`.
 
-        A completed call keeps its last report if that had a message or data. Otherwise a finished call has `(1, 1)`.
+        A running function sets these numbers with `this_call().progress()`. After the call completes, its last report
+        is kept only if the report included a message or data. Without such a report, a successful call shows `(1, 1)`.
+
+        For a workflow, `done` is the number of completed steps, and `total` is the number of steps known so far. A map
+        counts as one step until its input list is known. If the workflow has only one step, you get the progress of
+        that step's function while it runs. This includes calls with `options(retries=…)`.
         """
         call = self._now() if self._local() else self._ask("Tasks/GetCall", {"id": self.id, "progress": True})
         if call.get("isWorkflow") and call.get("state") not in ENDS and int(call.get("progress", {}).get("total", 0)) <= 1:
@@ -119,8 +121,9 @@ class Result(Generic[R]):
 
     @property
     def artifacts(self) -> dict[str, File]:
-        """The files that the call's last completed attempt stored with `this_call().artifact()`, by name. A failed call
-        has them too. Reading this property does not wait for the call, and downloads no files.
+        """The files that the function stored with `this_call().artifact()`, by name. They come from the last attempt
+        that ended, even if that attempt failed. Reading this property does not wait for the call, and downloads no
+        files.
         """
         call = self._now() if self._local() else self._ask("Tasks/GetCall", {"id": self.id})
         files: dict[str, File] = _values.decode(call.get("artifacts") or "{}", self._group.network, "File")
@@ -377,7 +380,7 @@ class Result(Generic[R]):
                 raise error or Refused(f"workflow {self.id} has finished, and is not waiting for the event {event}")
 
     def question(self, event: str, *, path: str = "") -> Any:
-        """Returns the value that awaits approval, which is the input of the event that the workflow is waiting for."""
+        """Returns the input of an event that the workflow is waiting for, such as the order to approve."""
         return _values.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"], self._group.network)
 
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
@@ -400,12 +403,15 @@ class Result(Generic[R]):
         """Reruns a completed workflow as a new one, and returns its `Result`. If this handle refers to a failed call
         instead of a workflow, the call is sent again unchanged.
 
-        The rerun starts at the part that failed, or at the path `start`. Use `"root"` to rerun everything. Earlier
-        results are reused. `given` replaces the input of the starting part. The rerun uses the current code, unless
-        `same_code=True` selects the code that the original started with.
+        By default, the rerun starts at the part that failed, and reuses the results of earlier parts. To start
+        elsewhere, pass a part's path as `start`, or pass `"root"` to rerun everything. `given` replaces the input of
+        the starting part.
 
-        For a durable function, the rerun repeats the child call whose uncaught error made the function fail. If `start`
-        is a turn number, it repeats all child calls from that turn onward.
+        The rerun uses the code that is deployed now. With `same_code=True`, it uses the same code as the original.
+
+        For a durable function, the rerun repeats the child call whose uncaught error made the function fail. To repeat
+        more, pass a turn number as `start`. A turn is the function's execution from one wait to the next. The child
+        calls of that turn and all later turns then run again.
         """
         old = self._workflow()
         durable = str(old.get("kind")).startswith("FUNCTION_DURABLE")

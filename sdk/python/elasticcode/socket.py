@@ -63,10 +63,11 @@ def _next(due: queue.SimpleQueue[Result[Any]]) -> Result[Any]:
 
 
 class Socket(Sockets, Generic[P, R]):
-    """A handle to a socket (a function's durable mailbox).
+    """A handle for calling a deployed function through its socket.
 
-    `Socket(module.function)` keeps the function's types for type checkers. `Socket("module.function")` needs only its
-    name. Calling a socket is the same as calling `run()`.
+    Pass the function itself, as in `Socket(module.function)`, to let type checkers check your calls. If you cannot
+    import the function, pass its name, as in `Socket("module.function")`. Calling a socket is the same as calling
+    `run()`.
     """
 
     _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
@@ -121,8 +122,9 @@ class Socket(Sockets, Generic[P, R]):
         Call `flush()` to wait until all buffered calls are durable. If the process is killed, calls that it has not
         sent yet are lost. If the network rejects a call, the error is logged, and the call's `Result` has the error.
 
-        Files and large blobs are uploaded before this method returns. On a thread with a running event loop, they are
-        uploaded in the background instead, so keep the files unchanged until the call is durable.
+        If the arguments contain files or large blobs, this method uploads them before it returns. However, if the
+        thread has a running event loop, the upload happens in the background. In that case, do not change the files
+        until the call is durable.
 
         In an actor's method, the call is sent exactly once, when the method commits. In a durable function, it is sent
         exactly once, when the function next waits or returns.
@@ -177,8 +179,8 @@ class Socket(Sockets, Generic[P, R]):
         To postpone a call by up to ten years, pass a `delay` such as `"10m"`, or pass `at`, which is a datetime with a
         time zone.
 
-        The retry policy and time limit default to the socket's settings. A call that overrides them runs as a
-        single-step workflow.
+        `retries`, `retry_delay`, `no_retry` and `timelimit` default to the socket's settings. If you override any of
+        them, Flow runs the call as a workflow with a single step.
         """
         other = copy.copy(self)
         if enqueue_timeout is not None:
@@ -213,8 +215,8 @@ class Socket(Sockets, Generic[P, R]):
         The input is read lazily and may be infinite. With `errors="collect"`, a failed call yields its error instead of
         a value. Otherwise the error is raised, and calls in flight continue.
 
-        The input is read on the caller's thread, so nothing is yielded while the method waits for the next input
-        element. If the input is slow, each element is sent as soon as it arrives, but its value is yielded only after
+        A slow input delays the results. The method reads the input on your thread, so it cannot yield while it waits
+        for the next element. Each element is still sent as soon as it arrives, but you receive its result only after
         the following element has arrived.
 
         If 1,000 elements arrive without a pause, the method starts to send them in batches. The last elements of such a
@@ -306,9 +308,9 @@ class Socket(Sockets, Generic[P, R]):
 
         If `over` is omitted, the elements come from the workflow's input, such as the result of the previous step.
 
-        With `errors="stop"`, the first failed call fails the whole map. With `"finish"`, all other elements run before
-        the map fails, so a rerun repeats only the failed ones. With `"collect"`, each element's result is `{"value":
-        …}` or `{"error": …}`.
+        `errors` decides what happens when a call fails. With `"stop"` (the default), the map fails immediately. With
+        `"finish"`, the map first runs all other elements and then fails, so a rerun repeats only the failed elements.
+        With `"collect"`, the map succeeds, and each element's result is `{"value": …}` or `{"error": …}`.
         """
         self._refuse_as_part()
         fields: dict[str, Any] = {"map": self.name, **self._policy}

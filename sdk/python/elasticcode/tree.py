@@ -46,7 +46,8 @@ class Expression:
 
 
 def expr(text: str) -> Expression:
-    """Returns a CEL expression for a keyword argument of `step()`, or for the list of `map()`.
+    """Returns an expression in CEL (Common Expression Language), which is evaluated when the workflow runs. Pass it as
+    a keyword argument of `step()`, or as the list for `map()`.
 
     The expression can read `input`, `prev`, `item`, `run.id` and `steps.NAME`. A step that has such an argument does
     not receive the previous result as its first argument.
@@ -361,13 +362,13 @@ def switch(
 
 
 def value(expression: str | Expression, *, name: str = "") -> Tree[Any]:
-    """Returns a workflow part whose result is that of a CEL expression."""
+    """Returns a workflow part that evaluates a CEL expression and returns its value."""
     return Tree({"value": _text(expression), **_options(name, None, None, None)})
 
 
 def filter_items(condition: str | Expression, *, name: str = "") -> Tree[list[Any]]:
-    """Returns a workflow part that keeps the elements of its input for which a CEL condition is true. The condition
-    reads the element as `item`.
+    """Returns a workflow part that filters its input list. An element is kept if the CEL condition is true. The
+    condition reads the element as `item`.
     """
     return Tree({"filter": _text(condition), **_options(name, None, None, None)})
 
@@ -417,7 +418,8 @@ def segment(
     or_else: Part | None = None,
     on_error: Part | None = None,
 ) -> Tree[list[list[Any]]]:
-    """Returns a workflow that calls a socket with each tuple of arguments, in chunks of `size`.
+    """Returns a workflow that calls a socket once for each tuple of arguments. The calls are divided into chunks of
+    `size` calls.
 
     Chunks run concurrently, and the calls in a chunk run in order. `concurrency` and `errors` apply to the chunks.
     """
