@@ -7157,7 +7157,7 @@ type ListCallsResponse struct {
 	// are counted in each partition.
 	AtGates int64 `protobuf:"varint,5,opt,name=at_gates,json=atGates,proto3" json:"at_gates,omitempty"`
 	// The number of the run's messages that are on their way to another partition, and are not calls
-	// yet. Set only if the request has both `tracking` and `unfinished`.
+	// yet. Set only with `tracking`, and only if the list includes unfinished calls.
 	UnderWay      int64 `protobuf:"varint,6,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
