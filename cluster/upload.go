@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,15 +19,14 @@ import (
 // node that could propose chunks could store false data under the hash of another pool's value. So
 // it sends the whole value to a server, which computes the hash and proposes the chunks.
 //
-// On the stream, each value is an uploadHeader and its bytes. The server responds to each with the
-// length (4 bytes) of an ErrorInfo and that message. The length is 0 if the value was stored.
+// On the stream, each value is an uploadHeader and its bytes. The server responds to each with
+// WriteStatus.
 
 const (
 	uploadTimeout  = 2 * time.Minute       // for one value
 	uploadIdle     = 10 * time.Second      // for one read of a value
 	maxUploadBytes = 4 * messages.MaxValue // in memory on a server
 	maxUploadShare = maxUploadBytes / 2    // for the nodes of one join token
-	maxUploadError = 64 << 10
 )
 
 type uploadHeader struct{ Group, Size uint32 }
@@ -45,16 +43,8 @@ func Upload(ctx context.Context, c net.Conn, group messages.GroupID, all []messa
 		if _, err := c.Write(value.Text); err != nil {
 			return err
 		}
-		var size uint32
-		if err := binary.Read(c, binary.BigEndian, &size); err != nil {
+		if err := errors.Join(ReadStatus(c)); err != nil {
 			return err
-		}
-		if size > 0 {
-			body, failure := make([]byte, min(size, maxUploadError)), new(messages.ErrorInfo)
-			if _, err := io.ReadFull(c, body); err != nil {
-				return err
-			}
-			return errors.Join(proto.Unmarshal(body, failure), failure.Err())
 		}
 	}
 	return nil
@@ -81,12 +71,7 @@ func (u *Uploads) Serve(ctx context.Context, token string, c net.Conn) {
 		if c.SetDeadline(time.Now().Add(uploadTimeout)) != nil || binary.Read(c, binary.BigEndian, &h) != nil {
 			return
 		}
-		var body []byte
-		err := u.store(ctx, token, c, h)
-		if err != nil {
-			body, _ = proto.Marshal(messages.InfoOf(err)) // the error's strings are valid
-		}
-		if _, failed := c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)); failed != nil || err != nil {
+		if err := u.store(ctx, token, c, h); WriteStatus(c, err) != nil || err != nil {
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package blobs
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -9,14 +10,12 @@ import (
 	"net"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
+	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/messages"
 )
 
-// A connection carries one request at a time. A status is the length (4 bytes) of an ErrorInfo and
-// that message. The length is 0 on success.
+// A connection carries one request at a time. cluster.WriteStatus defines a status.
 const (
 	opGet    = 1 // the response is a status and the data from Offset on
 	opPut    = 2 // from a worker node: a status, then the sender's data, then another status
@@ -38,7 +37,6 @@ func (q request) ref() messages.Reference {
 const (
 	idleTimeout = 10 * time.Second
 	slowestRate = 256 << 10 // bytes per second
-	maxStatus   = 64 << 10
 )
 
 // timeFor returns how long to wait for a peer that is copying or verifying the given number of bytes.
@@ -81,28 +79,12 @@ func (c conn) next() (q request, ok bool) {
 	return q, ok && q.Size <= messages.MaxBlob && q.Offset <= q.Size
 }
 
-func (c conn) writeStatus(err error) error {
-	var body []byte
-	if err != nil {
-		body, _ = proto.Marshal(messages.InfoOf(err)) // the error's strings are valid
-	}
-	_, err = c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...))
-	return err
-}
+func (c conn) writeStatus(result error) error { return cluster.WriteStatus(c, result) }
 
 func (c conn) readStatus(timeout time.Duration) error {
-	var size uint32
-	if err := errors.Join(c.raw.SetReadDeadline(time.Now().Add(timeout)), binary.Read(c.raw, binary.BigEndian, &size)); err != nil || size == 0 {
-		return temporary(err)
-	}
-	body, failure := make([]byte, min(size, maxStatus)), new(messages.ErrorInfo)
-	if _, err := io.ReadFull(c, body); err != nil {
-		return temporary(err)
-	}
-	if err := proto.Unmarshal(body, failure); err != nil {
-		return temporary(err)
-	}
-	return failure.Err()
+	_ = c.raw.SetReadDeadline(time.Now().Add(timeout)) // if this fails, so does the read
+	result, err := cluster.ReadStatus(c.raw)
+	return cmp.Or(temporary(err), result)
 }
 
 // respond answers an opGet with the result of opening the blob.
