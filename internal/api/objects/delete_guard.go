@@ -23,6 +23,8 @@ func (o *Service) refuseNonEmpty(ctx context.Context, op string, object *message
 	switch object.Kind {
 	case messages.Kind_KIND_NODE:
 		return o.Blobs.CheckRemoval(ctx, op, object)
+	case messages.Kind_KIND_SECRET:
+		return o.Blobs.CheckSecretRemoval(ctx, op, object.Name)
 	case messages.Kind_KIND_PROCESSOR:
 		err = o.refuseStateLoss(ctx, op, object, nil)
 	case messages.Kind_KIND_SOCKET:
