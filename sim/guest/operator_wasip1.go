@@ -60,12 +60,13 @@ func (o *operator) end() {
 // delete a node that is not found down.
 const orderAgain = 500 * time.Millisecond
 
-// delete removes a node for good.
+// delete removes a node permanently. It uses force, because the stopped node can never hand over its
+// blobs. If a blob is lost that way, the blob checker reports it.
 func (l load) delete(ctx context.Context, name string) {
 	c := l.connect()
 	defer c.Close()
 	for ctx.Err() == nil {
-		_, err := c.Delete(ctx, messages.Kind_KIND_NODE, name, false)
+		_, err := c.Delete(ctx, messages.Kind_KIND_NODE, name, true)
 		if err == nil || errors.Is(err, messages.NotFound) {
 			twin.Note("deleted " + name)
 			return
