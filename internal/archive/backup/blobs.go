@@ -180,7 +180,7 @@ func (s *blobSet) findSealed(ctx context.Context, held []Snapshot, last []uint64
 	return nil
 }
 
-var errDropped = messages.Errorf(messages.Gone, opBackup, "", "a blob that the log entries name was already deleted").WithHint("start with a full backup")
+var errDropped = messages.Errorf(messages.Gone, opBackup, "", "the incremental backup needs a blob that the network no longer has").WithHint("start with a full backup")
 
 // sealedBy returns the blobs that an entry seals, without their sizes, and the entry's time.
 func sealedBy(e raftstore.Entry) (refs []messages.Reference, at int64, err error) {
@@ -214,9 +214,10 @@ func (s *blobSet) write(ctx context.Context, w *archive.Writer) error {
 				return err
 			}
 			return messages.Errorf(messages.NotFound, opBackup, "", "blob %x (%d bytes) is lost, so the backup would be incomplete", r.Hash, r.Size).
-				WithHint("upload the same data again with `flowcli blob put FILE`, or let the calls that use the blob expire")
+				WithHint("upload the same data again with `flowcli blob put FILE`, or wait until the calls that use the blob have been deleted")
 		case errors.Is(err, blob.ErrMismatch):
-			return messages.Errorf(messages.Unavailable, opBackup, "", "a copy of blob %x is damaged; a server replaces its damaged copies after a restart", r.Hash)
+			return messages.Errorf(messages.Unavailable, opBackup, "", "a copy of blob %x is damaged", r.Hash).
+				WithHint("restart the servers one at a time, so that they verify their copies again. If the blob is in S3, delete its object and upload the same data again")
 		case err != nil:
 			return err
 		}

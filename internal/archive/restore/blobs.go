@@ -81,15 +81,13 @@ func (f *blobFiles) hold(group messages.GroupID, view kv.View, lost *LostBlobs) 
 	var present []messages.Reference
 	missing := map[blob.Hash]bool{}
 	for b := range value.Blobs(view, nil) {
-		if f.survivors != nil && b.Sealed.GetStore() != "" {
-			continue // a recovered network copies its predecessor's S3 objects
-		}
 		r := b.Reference()
 		switch found, err := f.find(r); {
 		case err != nil:
 			return err
 		case found:
 			present = append(present, r)
+		case f.survivors != nil && b.Sealed.GetStore() != "": // a recovered network copies its predecessor's S3 objects
 		case b.Names > 0:
 			lost.Blobs, missing[r.Hash] = append(lost.Blobs, r), true
 		}
@@ -145,5 +143,5 @@ func (b *workspace) requireBlobs(listed []messages.Reference) error {
 		return nil
 	}
 	return messages.Errorf(messages.NotFound, "read backup", "", "the file %s is missing or damaged (blobs affected: %d)", blobdir.Path(b.blobs.backupDir, missing[0].Hash), len(missing)).
-		WithHint("pass the path of a backup that is next to its blobs folder. If a file there is damaged, delete it and back up to that directory again. To restore everything else, use --allow-lost-blobs")
+		WithHint("keep the backup file in the same directory as its blobs folder. If a file in that folder is damaged, delete the file and back up to the directory again. To restore without the affected blobs, use --allow-lost-blobs")
 }

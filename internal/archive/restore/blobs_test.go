@@ -32,7 +32,8 @@ func blobOf(text string) messages.Blob {
 	return messages.Blob{Hash: blake3.Sum256([]byte(text)), Size: uint64(len(text))}
 }
 
-// blobWorld returns a network that has a call for each text, with a blob of it as the argument.
+// blobWorld returns a network that has a call for each text, with a blob of it as the argument. The
+// blobs whose texts start with "s3" are placed in S3.
 func blobWorld(t *testing.T, dir string, node messages.NodeID, texts ...string) *world {
 	w := open(t, dir, node, true)
 	w.do(0, &messages.Found{NetworkId: "net", Name: "shop", Partitions: 2, Founder: &messages.NodeInfo{Id: string(node), Name: "a", Boot: 1, Cpus: 2}})
@@ -42,6 +43,9 @@ func blobWorld(t *testing.T, dir string, node messages.NodeID, texts ...string) 
 	for _, text := range texts {
 		b := blobOf(text)
 		records := []*messages.BlobRecord{{Hash: b.Hash[:], Size: b.Size, Pending: &messages.BlobPlacement{Holders: []string{string(node)}}}}
+		if strings.HasPrefix(text, "s3") {
+			records[0].Pending = &messages.BlobPlacement{Store: "s3:///bucket#earlier/1"}
+		}
 		w.do(1, &messages.PutBlobs{Blobs: records})
 		must(t, w.groups[1].View(func(view kv.View, _ uint64) error { records[0] = value.LoadBlob(view, b.Hash); return nil }))
 		w.do(1, &messages.SealBlobs{Blobs: records})
@@ -113,12 +117,12 @@ func TestRestoreHoldsBlobs(t *testing.T) {
 
 func TestRecoveryKeepsTheSurvivorsBlobs(t *testing.T) {
 	var dirs []string
-	for i, files := range []map[string]string{{"here": "here", "there": "wrong"}, {"there": "there", "lost": "lo"}} {
+	for i, files := range []map[string]string{{"here": "here", "there": "wrong", "s3 restored": "s3 restored"}, {"there": "there", "lost": "lo"}} {
 		dirs = append(dirs, filepath.Join(t.TempDir(), "node"))
 		d, err := identity.Open(dirs[i], "a", "a")
 		must(t, err, d.SetNetwork("net"))
 		if i == 0 {
-			must(t, blobWorld(t, dirs[0], d.Identity().Node, "here", "there", "lost").store.Close(t.Context()))
+			must(t, blobWorld(t, dirs[0], d.Identity().Node, "here", "there", "lost", "s3 restored", "s3 only").store.Close(t.Context()))
 		}
 		d.Close()
 		for text, content := range files {
@@ -131,6 +135,6 @@ func TestRecoveryKeepsTheSurvivorsBlobs(t *testing.T) {
 		must(t, err)
 		wantLost(t, r.LostBlobs, "lost")
 	}
-	wantHeld(t, dirs[0], "here", "there")
+	wantHeld(t, dirs[0], "here", "there", "s3 restored")
 	wantHeld(t, dirs[1], "there")
 }
