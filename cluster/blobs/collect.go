@@ -1,7 +1,6 @@
 package blobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,14 +64,14 @@ func (s *Service) follow(ctx context.Context, task func(context.Context, Topolog
 			if head != nil {
 				state = fmt.Sprint(marks[group], head.Version, s.Leads(group), t)
 			}
-			if at, hasLost := retry[group]; done[group] == state && (!hasLost || time.Now().Before(at)) {
+			if at, blocked := retry[group]; done[group] == state && (!blocked || time.Now().Before(at)) {
 				continue
 			}
 			scanned, err := task(ctx, t, group)
 			if rest += restFactor * time.Duration(scanned) * scanCost; err == nil {
 				done[group] = state
 				delete(retry, group)
-			} else if errors.Is(err, errLost) {
+			} else if errors.Is(err, errBlocked) {
 				done[group], retry[group] = state, time.Now().Add(maxRest)
 			} else if ctx.Err() == nil {
 				s.Logger.Debug("cannot maintain blobs", "group", group.Name(), "error", err)
@@ -125,73 +124,6 @@ func (s *Service) collect(ctx context.Context, _ Topology, group messages.GroupI
 		s.Store.Sweep(group, clock, keep)
 	}
 	return scanned, err
-}
-
-// repair fetches the copies that this node should have. On a partition's leader, it also replaces
-// holders that are dead, leaving or removed.
-func (s *Service) repair(ctx context.Context, t Topology, group messages.GroupID) (int, error) {
-	if int(group) >= len(t.Voters) {
-		return 0, nil
-	}
-	var failure error
-	scanned, err := s.Records(ctx, group, func(records []*messages.BlobRecord) {
-		var missing []*messages.BlobRecord
-		var moving []*write
-		leads := s.Leads(group)
-		for _, b := range records {
-			if slices.Contains(b.Sealed.GetHolders(), s.Self) && !s.Store.Holds(group, b.Reference()) {
-				missing = append(missing, b)
-			}
-			if leads && b.Sealed != nil && b.Names > 0 && t.needsRepair(group, b.Sealed) {
-				moving = append(moving, &write{Reference: b.Reference(), source: b, replaces: b.Newest().Ticket})
-			} else if leads && b.Sealed != nil && t.needsRepair(group, b.Sealed) {
-				failure = errUnreferenced
-			}
-		}
-		for batch := range slices.Chunk(missing, messages.MaxBlobBatch) {
-			if slices.ContainsFunc(s.hold(ctx, group, batch), func(result byte) bool { return result != holdSynced }) {
-				failure = errors.New("some copies are still missing")
-			}
-		}
-		for batch := range slices.Chunk(moving, messages.MaxBlobBatch) {
-			if err := s.move(ctx, t, group, batch); err != nil && (failure == nil || !errors.Is(err, errLost)) {
-				failure = err
-			}
-		}
-	})
-	return scanned, cmp.Or(err, failure)
-}
-
-// errLost tells repair to search for lost blobs again later. An upload to another partition can bring
-// their data back without changing this one.
-var errLost = errors.New("some blobs are lost")
-
-// errUnreferenced tells repair to recheck a blob that will soon be dropped or named.
-var errUnreferenced = errors.New("a blob without references was not repaired")
-
-// move assigns new holders to blobs. It skips blobs without a reachable copy, which would fill the log
-// with futile attempts.
-func (s *Service) move(ctx context.Context, t Topology, group messages.GroupID, writes []*write) (failure error) {
-	peers := s.session(ctx)
-	writes = slices.DeleteFunc(slices.Clone(writes), func(w *write) bool {
-		err := s.probe(peers, w.Reference, w.source.Sealed)
-		if errors.Is(err, messages.Gone) {
-			failure = cmp.Or(failure, errLost)
-		} else if err != nil {
-			failure = err
-		}
-		return err != nil
-	})
-	peers.Close()
-	if err := s.place(ctx, t, group, writes); err != nil {
-		return err
-	}
-	for _, w := range writes {
-		if w.err != nil {
-			return w.err
-		}
-	}
-	return failure
 }
 
 // scrub verifies each held blob once a week. A damaged copy is deleted, and repair then replaces it.

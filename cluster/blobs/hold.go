@@ -23,15 +23,21 @@ const (
 // tally counts the responses of one blob's holders.
 type tally struct {
 	holders, synced int
+	awaited         int // the responses that a repair still waits for
 	failures        []string
 	noSpace         bool
 }
 
-func (t *tally) won() bool     { return t.synced > t.holders/2 }
-func (t *tally) decided() bool { return t.won() || t.synced+len(t.failures) == t.holders }
+func (t *tally) won() bool { return t.synced > t.holders/2 }
+func (t *tally) decided() bool {
+	return t.won() && t.awaited == 0 || t.synced+len(t.failures) == t.holders
+}
 
 // replicate asks the holders to sync blobs, and returns when each blob has a majority or cannot get
 // one. Slower holders continue in the background. Holders that fail are added to failed.
+//
+// A repair also waits for the slower holders that are up. The remaining old holders are often a
+// majority already, so the repair would otherwise finish before any data was copied.
 func (s *Service) replicate(ctx context.Context, t Topology, group messages.GroupID, writes []*write, failed map[string]bool) error {
 	type response struct {
 		holder  string
@@ -42,6 +48,9 @@ func (s *Service) replicate(ctx context.Context, t Topology, group messages.Grou
 		tallies[i] = &tally{holders: len(w.record.Newest().Holders)}
 		for _, id := range w.record.Newest().Holders {
 			asked[id] = append(asked[id], i)
+			if w.repairs && t.up(id) {
+				tallies[i].awaited++
+			}
 		}
 	}
 	responses := make(chan response, len(asked))
@@ -50,13 +59,16 @@ func (s *Service) replicate(ctx context.Context, t Topology, group messages.Grou
 		for _, i := range indexes {
 			q.Blobs = append(q.Blobs, &messages.BlobRecord{Hash: writes[i].Hash[:], Size: writes[i].Size, Sealed: writes[i].source.GetSealed()})
 		}
-		s.background(func() { responses <- response{id, s.askToHold(id, q)} })
+		s.background(func() { responses <- response{id, s.askToHold(s.ctx, id, q)} })
 	}
 	for slices.ContainsFunc(tallies, func(t *tally) bool { return !t.decided() }) {
 		select {
 		case r := <-responses:
 			server, _ := t.server(r.holder)
 			for j, i := range asked[r.holder] {
+				if writes[i].repairs && t.up(r.holder) {
+					tallies[i].awaited--
+				}
 				if count := tallies[i]; r.results[j] == holdSynced {
 					count.synced++
 				} else {
@@ -76,18 +88,18 @@ func (s *Service) replicate(ctx context.Context, t Topology, group messages.Grou
 		case count.noSpace:
 			w.err = blob.ErrNoSpace
 		default:
-			w.err = messages.Errorf(messages.Unavailable, "store blob", subject(w.Reference), "the blob has no quorum, because these servers could not store it: %s", strings.Join(count.failures, ", "))
+			w.err = messages.Errorf(messages.Unavailable, "store blob", subject(w.Reference), "too few copies of the blob were written, because these servers could not store it: %s", strings.Join(count.failures, ", "))
 		}
 	}
 	return nil
 }
 
-func (s *Service) askToHold(id string, q *messages.HoldBlobsRequest) []byte {
+func (s *Service) askToHold(ctx context.Context, id string, q *messages.HoldBlobsRequest) []byte {
 	var size uint64
 	for _, b := range q.Blobs {
 		size += b.Size
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, timeFor(size))
+	ctx, cancel := context.WithTimeout(ctx, timeFor(size))
 	defer cancel()
 	if id == s.Self {
 		return s.hold(ctx, messages.GroupID(q.Group), q.Blobs)
@@ -124,9 +136,12 @@ func (s *Service) hold(ctx context.Context, group messages.GroupID, records []*m
 	defer s.Store.Pin(refs...)()
 	peers := s.session(ctx)
 	defer peers.Close()
+	tooLarge := uint64(messages.MaxBlob + 1) // the smallest size that did not fit
 	for i, b := range records {
-		if err := s.copyHere(peers, refs[i], b.Sealed); errors.Is(err, messages.Exhausted) {
+		if b.Size >= tooLarge {
 			results[i] = holdNoSpace
+		} else if err := s.copyHere(peers, refs[i], b.Sealed); errors.Is(err, messages.Exhausted) {
+			results[i], tooLarge = holdNoSpace, b.Size
 		} else if err != nil {
 			s.Logger.Debug("cannot copy a blob", "error", err)
 		}

@@ -54,14 +54,15 @@ func (s *Service) copyHere(peers *session, r messages.Reference, p *messages.Blo
 
 // probe returns nil if a copy of a blob is reachable.
 func (s *Service) probe(peers *session, r messages.Reference, p *messages.BlobPlacement) error {
-	f, err := s.Store.Open(r)
-	if err == nil {
-		return f.Close()
+	local := s.Store.Check(r)
+	if local == nil {
+		return nil
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return temporary(err)
+	err := s.fromAny(peers, r, p, r.Size, func(io.Reader) error { return nil })
+	if err != nil && !errors.Is(local, fs.ErrNotExist) {
+		return temporary(local) // this node's copy may become readable again
 	}
-	return s.fromAny(peers, r, p, r.Size, func(io.Reader) error { return nil })
+	return err
 }
 
 // fromAny passes a blob's data from an offset to use, from S3 or from a server. It returns Gone if
@@ -91,7 +92,8 @@ func (s *Service) fromAny(peers *session, r messages.Reference, p *messages.Blob
 // only copy, so one that is down counts until it is dead.
 func (s *Service) fromServers(peers *session, t Topology, r messages.Reference, p *messages.BlobPlacement, offset uint64, use func(io.Reader) error) (err error) {
 	var silent []string
-	sources := slices.Clone(p.GetHolders())
+	up := slices.DeleteFunc(slices.Clone(p.GetHolders()), func(id string) bool { return !t.up(id) })
+	sources := slices.Concat(up, slices.DeleteFunc(slices.Clone(p.GetHolders()), t.up)) // dialing a stopped machine is slow
 	for _, server := range t.Servers {
 		switch {
 		case slices.Contains(sources, server.ID):
@@ -142,8 +144,8 @@ func (s *Service) confirmLoss(ctx context.Context, group messages.GroupID, r mes
 	if failed != nil {
 		return failed
 	}
-	if records[r.Hash].GetSealed().GetTicket() != searched.GetTicket() || s.Store.Holds(group, r) {
-		return messages.Errorf(messages.Unavailable, "read blob", subject(r), "the blob is being repaired")
+	if records[r.Hash].GetSealed().GetTicket() != searched.GetTicket() || !errors.Is(s.Store.Check(r), fs.ErrNotExist) {
+		return messages.Errorf(messages.Unavailable, "read blob", subject(r), "the blob is being moved, or this server's copy is unreadable").WithHint("try again")
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -53,6 +54,8 @@ type Service struct {
 	flights flights
 	buckets sync.Map // an openedBucket for each address and name of a secret
 	folders sync.Map // a *listing for each objectFolder
+
+	full [messages.MaxPartitions + 1]atomic.Bool // by partition, whether copies are missing for lack of space
 
 	ctx     context.Context // ends when the service is closed
 	cancel  context.CancelFunc
@@ -138,12 +141,12 @@ func temporary(err error) error {
 	if err == nil {
 		return nil
 	}
-	return messages.Errorf(messages.Unavailable, "reach blobs", "", "%v", err)
+	return messages.Errorf(messages.Unavailable, "access blob storage", "", "%v", err)
 }
 
 func subject(r messages.Reference) string { return fmt.Sprintf("%x", r.Hash[:6]) }
 
 func lost(r messages.Reference) error {
-	return messages.Errorf(messages.Gone, "read blob", subject(r), "no server has a copy of the blob (%d bytes)", r.Size).
-		WithHint("upload the same data again to repair the blob")
+	return messages.Errorf(messages.Gone, "read blob", subject(r), "the blob (%d bytes) is lost: no copy of its data was found", r.Size).
+		WithHint("to repair the blob, upload the same data again with `flowcli blob put FILE`")
 }

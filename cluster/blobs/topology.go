@@ -19,6 +19,9 @@ type Server struct {
 	Leaving        bool // it is being removed
 }
 
+// usable reports whether a server is likely to respond. A dead server can still take part in gossip.
+func (s Server) usable() bool { return s.Up && !s.Dead }
+
 // Topology is the part of the model that placements depend on.
 type Topology struct {
 	Servers []Server
@@ -38,7 +41,7 @@ func (t Topology) server(id string) (Server, bool) {
 
 func (t Topology) up(id string) bool {
 	s, _ := t.server(id)
-	return s.Up
+	return s.usable()
 }
 
 // copies returns how many holders a partition's blobs need.
@@ -59,7 +62,7 @@ func (t Topology) choose(group messages.GroupID, h blob.Hash, have []string, fai
 	left, zones := slices.Clone(t.Servers), map[string]bool{}
 	rank := func(s Server) (rank uint64) {
 		has := slices.Contains(have, s.ID)
-		for _, worse := range []bool{s.Leaving, !s.Up, failed[s.ID] || s.Short && !has, zones[s.Zone], !has} {
+		for _, worse := range []bool{s.Leaving, !s.usable(), failed[s.ID] || s.Short && !has, zones[s.Zone], !has} {
 			if rank <<= 1; worse {
 				rank++
 			}
@@ -91,7 +94,7 @@ func (t Topology) needsRepair(group messages.GroupID, p *messages.BlobPlacement)
 		}
 	}
 	return lasting < t.copies(group) && slices.ContainsFunc(t.Servers, func(s Server) bool {
-		return s.Up && !s.Leaving && !s.Short && !slices.Contains(p.Holders, s.ID)
+		return s.usable() && !s.Leaving && !s.Short && !slices.Contains(p.Holders, s.ID)
 	})
 }
 

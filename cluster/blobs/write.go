@@ -17,6 +17,7 @@ type write struct {
 	from     messages.GroupID     // the partition of source, if findSources found it
 	staged   bool                 // its data is new, so it can repair missing copies
 	replaces uint64               // the ticket of a placement to replace
+	repairs  bool                 // it waits for all holders that are up, not only for a majority
 	record   *messages.BlobRecord // its record in the target partition
 	err      error
 }
@@ -53,12 +54,20 @@ func (s *Service) bring(ctx context.Context, from, to messages.GroupID, refs []m
 		if err != nil {
 			return err
 		}
+		for _, w := range writes {
+			// The size of an unknown blob is only a claim. A record with a wrong size would block the real blob.
+			if w.source == nil && !evenLost {
+				if err := s.findCopy(ctx, w); err != nil {
+					return err
+				}
+			}
+		}
 		s.keepRenewed(renewing, to, s.puts(t, to, writes, nil))
-		if err := s.place(ctx, t, to, writes); err != nil {
+		if err := s.place(ctx, t, to, writes, map[string]bool{}); err != nil {
 			return err
 		}
 		for _, w := range writes {
-			if w.err != nil && !errors.Is(w.err, messages.Exhausted) && s.isLost(ctx, w) {
+			if w.err != nil && !errors.Is(w.err, messages.Exhausted) && errors.Is(s.findCopy(ctx, w), messages.Gone) {
 				if w.err = lost(w.Reference); evenLost {
 					w.err = s.sealLost(ctx, to, w)
 				}
@@ -74,7 +83,8 @@ func (s *Service) bring(ctx context.Context, from, to messages.GroupID, refs []m
 // topologyWith returns a topology that includes a partition.
 func (s *Service) topologyWith(ctx context.Context, group messages.GroupID) (t Topology, err error) {
 	if s.Router.Level() < messages.LevelBlobs {
-		return t, messages.Errorf(messages.Unavailable, "store blob", "", "the network has not reached feature level %d", messages.LevelBlobs).WithHint("upgrade all nodes")
+		return t, messages.Errorf(messages.Unavailable, "store blob", "", "blobs require feature level %d, which the network has not reached", messages.LevelBlobs).
+			WithHint("`flowcli upgrade check` lists the nodes that need an upgrade")
 	}
 	for _, latest := range []bool{false, true} {
 		if t, err = s.Topology(ctx, latest); err != nil || group != messages.Meta && int(group) < len(t.Voters) {
@@ -149,9 +159,9 @@ func (s *Service) keepRenewed(ctx context.Context, group messages.GroupID, put *
 	})
 }
 
-// place reserves, transfers and seals blobs. It sets the error of each write that fails.
-func (s *Service) place(ctx context.Context, t Topology, group messages.GroupID, writes []*write) error {
-	failed := map[string]bool{}
+// place reserves, transfers and seals blobs. It sets the error of each write that fails. It avoids
+// the servers in failed, and adds to them.
+func (s *Service) place(ctx context.Context, t Topology, group messages.GroupID, writes []*write, failed map[string]bool) error {
 	for round := 0; round < maxRounds && len(writes) > 0; round++ {
 		if round > 0 {
 			wake.After(ctx, 20*time.Millisecond)
@@ -199,7 +209,7 @@ func (s *Service) transfer(ctx context.Context, t Topology, group messages.Group
 }
 
 func moved(r messages.Reference) error {
-	return messages.Errorf(messages.Unavailable, "store blob", subject(r), "the blob's holders changed during the write")
+	return messages.Errorf(messages.Unavailable, "store blob", subject(r), "the blob was assigned to other servers while it was being written").WithHint("try again")
 }
 
 // seal seals the pending placements of the writes that succeeded. A later placement is as good, unless
@@ -222,15 +232,15 @@ func (s *Service) seal(ctx context.Context, group messages.GroupID, writes []*wr
 	return err
 }
 
-// isLost reports whether a write failed because no copy exists.
-func (s *Service) isLost(ctx context.Context, w *write) bool {
+// findCopy returns nil if the data for a write is reachable, and Gone if no copy exists.
+func (s *Service) findCopy(ctx context.Context, w *write) error {
 	peers := s.session(ctx)
 	defer peers.Close()
 	err := s.probe(peers, w.Reference, w.source.GetSealed())
 	if w.from != messages.Meta {
 		err = s.confirmLoss(ctx, w.from, w.Reference, w.source.Sealed, err)
 	}
-	return errors.Is(err, messages.Gone)
+	return err
 }
 
 func (s *Service) sealLost(ctx context.Context, group messages.GroupID, w *write) error {

@@ -34,7 +34,6 @@ func (s *Store) Hold(group messages.GroupID, refs []messages.Reference) []error 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clock++
-	s.marks[group] = s.clock
 	for i, r := range refs {
 		switch f := s.files[r.Hash]; {
 		case errs[i] != nil:
@@ -44,6 +43,7 @@ func (s *Store) Hold(group messages.GroupID, refs []messages.Reference) []error 
 			errs[i] = err
 		default:
 			f.holds, f.heldAt = f.holds|bit(group), s.clock
+			s.marks[group] = s.clock
 		}
 	}
 	return errs
@@ -86,12 +86,12 @@ func (s *Store) acquire(h Hash) *file {
 	return f
 }
 
-// Holds reports whether a blob is held for a partition.
+// Holds reports whether a readable copy of a blob is held for a partition.
 func (s *Store) Holds(group messages.GroupID, r messages.Reference) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.files[r.Hash]
-	return f != nil && f.holds&bit(group) != 0 && f.size == r.Size
+	return f != nil && f.holds&bit(group) != 0 && f.size == r.Size && !f.unreadable
 }
 
 // Mark returns the store's clock, and for each partition the clock's value when it last gained a hold

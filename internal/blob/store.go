@@ -61,10 +61,16 @@ type file struct {
 	staged   int // the pins of writers
 	used     time.Time
 	verified time.Time // zero if the hash was not checked since the store was opened
+	modified time.Time // the file's modification time when it was verified
+
+	unreadable bool // the last verification failed with a read error
 }
 
 // Open opens or creates a store.
 func Open(config Config) (*Store, error) {
+	if config.Logger == nil {
+		config.Logger = slog.New(slog.DiscardHandler)
+	}
 	s := &Store{config: config, files: map[Hash]*file{}}
 	cache, held := filepath.Join(config.Dir, cacheDir), filepath.Join(config.Dir, heldDir)
 	if err := errors.Join(os.MkdirAll(cache, 0o700), os.MkdirAll(held, 0o700)); err != nil {
@@ -121,10 +127,16 @@ func (s *Store) Pin(refs ...messages.Reference) (release func()) {
 	})
 }
 
-// Has reports whether a blob is present and intact. The first use after a start verifies its hash.
-func (s *Store) Has(r messages.Reference) bool {
+// Has reports whether a blob is present and intact.
+func (s *Store) Has(r messages.Reference) bool { return s.Check(r) == nil }
+
+// Check returns the error that Open would return.
+func (s *Store) Check(r messages.Reference) error {
 	f, err := s.Open(r)
-	return err == nil && f.Close() == nil
+	if err != nil {
+		return err
+	}
+	return f.Close()
 }
 
 // Staged reports whether a blob was written on this node and its writer has not released it.
@@ -135,7 +147,8 @@ func (s *Store) Staged(r messages.Reference) bool {
 	return f != nil && f.staged > 0 && f.dir != ""
 }
 
-// Open opens a blob for reading. It returns fs.ErrNotExist if the blob is absent or damaged.
+// Open opens a blob for reading. It returns fs.ErrNotExist if the blob is absent or damaged. It
+// verifies the hash on the first use after a start, and if the file's size or modification time changed.
 func (s *Store) Open(r messages.Reference) (opened *os.File, err error) {
 	if err = s.verify(r, time.Time{}); err == nil {
 		err = s.withPath(r, func(path string) (err error) { opened, err = os.Open(path); return err })
@@ -177,7 +190,7 @@ func (s *Store) remove(h Hash) {
 	if f.holds != 0 {
 		s.markAll() // so that the copy is replaced
 	}
-	if f.dir, f.holds = "", 0; f.pins == 0 {
+	if f.dir, f.holds, f.unreadable = "", 0, false; f.pins == 0 {
 		delete(s.files, h)
 	}
 }

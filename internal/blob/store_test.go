@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -91,5 +92,16 @@ func TestOversizedBlobIsRejected(t *testing.T) {
 	w.size = messages.MaxBlob
 	if _, err := w.Write([]byte{0}); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestUnchangedFileIsNotHashedAgain(t *testing.T) {
+	s := open(t, t.TempDir(), 100)
+	r := put(t, s, "data")
+	verified := time.Unix(1, 0)
+	s.files[r.Hash].verified = verified
+	err := errors.Join(s.Hold(1, []messages.Reference{r})[0], s.Link(r, filepath.Join(t.TempDir(), "input")), s.Check(r))
+	if got := s.files[r.Hash].verified; err != nil || !got.Equal(verified) {
+		t.Errorf("verified at %v: %v", got, err)
 	}
 }

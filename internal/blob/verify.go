@@ -1,9 +1,11 @@
 package blob
 
 import (
+	"errors"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 
 	"lukechampine.com/blake3"
@@ -11,7 +13,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// verify checks a file's hash, unless it was checked after the given time. It deletes a damaged file.
+// verify checks a file's hash, unless it was checked after the given time and has not changed since.
+// It deletes a damaged file. It keeps an unreadable file, because the error may be temporary.
 func (s *Store) verify(r messages.Reference, after time.Time) error {
 	defer s.Pin(r)()
 	if s.verifiedAfter(r.Hash, after) {
@@ -31,26 +34,65 @@ func (s *Store) verify(r messages.Reference, after time.Time) error {
 	}
 	defer opened.Close()
 	hasher := blake3.New(len(Hash{}), nil)
-	if _, err := Copy(hasher, opened); err != nil {
-		return err
+	info, err := opened.Stat()
+	if err == nil {
+		_, err = Copy(hasher, opened)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if Hash(hasher.Sum(nil)) != r.Hash {
-		if s.config.Logger != nil {
-			s.config.Logger.Warn("deleted a damaged copy of a blob", "event", "blob_damaged", "file", opened.Name())
+	if err != nil {
+		if !f.unreadable {
+			s.config.Logger.Warn("cannot read a copy of a blob", "event", "blob_damaged", "file", opened.Name(), "error", err)
+			s.markAll() // so that the copy is replaced
 		}
+		f.unreadable, f.verified = true, time.Time{}
+		return err
+	}
+	if Hash(hasher.Sum(nil)) != r.Hash {
+		s.config.Logger.Warn("deleted a damaged copy of a blob", "event", "blob_damaged", "file", opened.Name())
 		s.remove(r.Hash)
 		return fs.ErrNotExist
 	}
-	f.verified = time.Now()
+	f.verified, f.modified, f.unreadable = time.Now(), info.ModTime(), false
 	return nil
 }
 
 func (s *Store) verifiedAfter(h Hash, after time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.files[h].verified.After(after)
+	f := s.files[h]
+	if f.dir == "" || !f.verified.After(after) {
+		return false
+	}
+	info, err := os.Stat(s.path(f.dir, h))
+	return err == nil && uint64(info.Size()) == f.size && info.ModTime().Equal(f.modified)
+}
+
+// checkExisting prepares the commit of a new file for a pinned blob. It deletes an existing copy that
+// is damaged, and replaces one that is unreadable with the new file.
+func (s *Store) checkExisting(r messages.Reference, fresh *os.File) error {
+	if s.Has(r) {
+		return nil
+	}
+	f := s.acquire(r.Hash)
+	defer f.busy.Unlock()
+	s.mu.Lock()
+	unreadable, dir := f.unreadable, f.dir
+	s.mu.Unlock()
+	if !unreadable {
+		return nil
+	}
+	// A partition may count on the old file, so the new one must be durable before it takes its place.
+	if err := errors.Join(fresh.Chmod(0o444), fresh.Sync()); err != nil {
+		return err
+	}
+	if err := os.Rename(fresh.Name(), s.path(dir, r.Hash)); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	f.size = r.Size
+	s.mu.Unlock()
+	return syncPath(filepath.Join(s.config.Dir, dir)) // the next use verifies the file
 }
 
 // Unverified returns the held blobs whose hashes were not checked after the given time.

@@ -21,7 +21,7 @@ var buffers = sync.Pool{New: func() any { return new([pieceSize]byte) }}
 
 // Errors of a Writer.
 var (
-	ErrNoSpace  = messages.Errorf(messages.Exhausted, "store blob", "", "there is not enough free disk space").WithHint("free up disk space, add a server, or set --keep-bytes")
+	ErrNoSpace  = messages.Errorf(messages.Exhausted, "store blob", "", "there is not enough free disk space").WithHint("free up disk space, add a server, or retain fewer calls with `flowcli update socket NAME --keep-bytes SIZE`")
 	ErrTooLarge = messages.Errorf(messages.Invalid, "store blob", "", "the blob is too large (limit 1 TiB)")
 )
 
@@ -91,15 +91,18 @@ func (w *Writer) Commit() (r messages.Reference, release func(), err error) {
 	s := w.store
 	r = messages.Reference{Hash: Hash(w.hasher.Sum(nil)), Size: uint64(w.size), Blob: true}
 	unpin := s.Pin(r)
-	s.Has(r) // deletes a damaged copy
+	info, err := w.file.Stat()
+	if err == nil {
+		err = s.checkExisting(r, w.file)
+	}
 	s.mu.Lock()
 	f := s.files[r.Hash]
-	if f.dir == "" {
+	if err == nil && f.dir == "" {
 		if err = errors.Join(w.file.Chmod(0o444), w.file.Close()); err == nil {
 			err = os.Rename(w.file.Name(), s.path(cacheDir, r.Hash))
 		}
 		if err == nil {
-			f.dir, f.size, f.verified, w.file = cacheDir, r.Size, time.Now(), nil
+			f.dir, f.size, f.verified, f.modified, w.file = cacheDir, r.Size, time.Now(), info.ModTime(), nil
 		}
 	}
 	f.staged++

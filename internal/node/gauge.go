@@ -87,7 +87,7 @@ func (n *Node) measure(ctx context.Context) {
 		case <-look.C:
 			n.rollback.ReportPositions()
 			now.DiskShort = n.heedDisk(disk)
-			now.Trouble = trouble(now.DiskShort, n.heedClock(clock), n.rollback.Trouble())
+			now.Trouble = trouble(now.DiskShort, n.heedClock(clock), n.rollback.Trouble(), n.blobs.Trouble())
 		case <-ctx.Done():
 			return
 		}

@@ -31,7 +31,7 @@ const (
 )
 
 // errNotS3 is the error for a success that does not come from a store, such as a proxy's sign-in page.
-var errNotS3 = errors.New("the response does not look like one from S3; check the address and any proxy")
+var errNotS3 = errors.New("the server did not respond like an S3 store; check the address and any proxy")
 
 type bucket struct {
 	client *s3.Client
