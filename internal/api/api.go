@@ -287,7 +287,7 @@ func (a *API) Resolve(ctx context.Context, call messages.CallID, processor, comm
 
 // AllowBlobs returns the blob of each handle URL that a running call sends to its node. The URL's call
 // must name the blob, and be the running call or one that the processor's account may read. Errors of
-// the kinds NotFound and Gone are final, and others are temporary.
+// the kind NotFound are final, and others are temporary.
 func (a *API) AllowBlobs(ctx context.Context, call messages.CallID, processor string, urls []string) ([]messages.Reference, error) {
 	return a.blobs.Allow(ctx, call, processor, urls)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -150,6 +151,48 @@ func TestHashGrantsNoAccess(t *testing.T) {
 		s.answers(tokenOf("right"), "Tasks/Run", echoOf(fmt.Sprintf(form, urlIn(result))), 400, "malformed blob handle")
 	}
 	s.answers(tokenOf("owner"), "Tasks/Run", echoOf("{"+result+": 1}"), 400, "not JSON")
+}
+
+func TestRunOnlyTokenDownloadsItsOwnResults(t *testing.T) {
+	s := access(t, []string{"RUN_TASK sample.emit_one"})
+	handle := s.upload("limited", "data") // "limited" is a token of the user deputy
+	for _, request := range []string{echoOf(handle), fmt.Sprintf(`{"workflow": "\"sample.emit_one\"", "data": %q}`, handle)} {
+		result := s.callInfo("limited", "Tasks/Run", request).GetResult()
+		s.downloads("limited", result, "data")
+		s.callInfo("limited", "Tasks/Run", echoOf(result))
+		s.transfer("narrow-admin", "GET", urlIn(result), "", 404)
+		s.transfer("right", "GET", urlIn(result), "", 404)
+	}
+	otherSocket := s.callInfo("deputy", "Tasks/Run", strings.Replace(echoOf(handle), "emit_one", "do_something", 1))
+	url := messages.BlobPath + otherSocket.Id + "/" + path.Base(urlIn(handle))
+	s.transfer("deputy", "GET", url, "", 200)
+	s.transfer("limited", "GET", url, "", 404)
+}
+
+func TestMissingBlobDoesNotLookLikeACompletedCall(t *testing.T) {
+	s := access(t, nil)
+	handle := s.callInfo("owner", "Tasks/Run", echoOf(s.upload("owner", "data"))).GetResult()
+	check := func(status int, want string) {
+		t.Helper()
+		for _, method := range []string{"Tasks/Run", "Tasks/Submit"} {
+			s.answers(tokenOf("owner"), method, echoOf(handle), status, want)
+			s.answers(tokenOf("owner"), method, fmt.Sprintf(`{"workflow": "\"sample.emit_one\"", "data": %q}`, handle), status, want)
+		}
+	}
+	s.Mu.Lock()
+	s.BlobsLost = true
+	s.Mu.Unlock()
+	check(400, "lost data")
+
+	s.Mu.Lock()
+	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
+		if q.GetCallBlobs() != nil {
+			return nil, messages.Dropped("get", "call", messages.CallState_FINISHED)
+		}
+		return view, nil
+	}
+	s.Mu.Unlock()
+	check(404, "the blob does not exist")
 }
 
 func TestHandleDoesNotHideWorkflowSteps(t *testing.T) {

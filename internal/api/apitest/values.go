@@ -19,7 +19,11 @@ func (w *world) Bring(ctx context.Context, to messages.GroupID, client bool, all
 	all, blobs := messages.SplitBlobs(all)
 	w.Mu.Lock()
 	w.sealBlobs(to, blobs...)
+	lost := w.BlobsLost && len(blobs) > 0
 	w.Mu.Unlock()
+	if lost {
+		return messages.Errorf(messages.Gone, "read blob", "", "the blob is lost")
+	}
 	for _, l := range all {
 		for i := range l.Chunks() {
 			from, end := l.Chunk(i)

@@ -16,7 +16,7 @@ const opRead = "read blob"
 
 // errNotFound is the same for every cause, so that it does not confirm a guessed hash or ID.
 var errNotFound = messages.Errorf(messages.NotFound, opRead, "", "the blob does not exist, or you do not have permission to read it").
-	WithHint("a handle is valid as long as its call is retained, and an upload expires after 24 hours")
+	WithHint("a blob from a call expires when the call's record is deleted; an uploaded blob expires after 24 hours")
 
 // resolver checks the handles of one request.
 type resolver struct {
@@ -89,8 +89,10 @@ func (r *resolver) permitted(ctx context.Context, id messages.CallID) (set *blob
 	return set, nil
 }
 
+// conceal replaces the errors about a handle's call with errNotFound. That includes Gone, which would
+// tell the sender of a new call that this new call has already run.
 func conceal(ctx context.Context, err error) error {
-	if err == nil || errors.Is(err, messages.NotFound) || errors.Is(err, messages.Denied) {
+	if err == nil || errors.Is(err, messages.NotFound) || errors.Is(err, messages.Denied) || errors.Is(err, messages.Gone) {
 		return errNotFound
 	}
 	return rpc.Annotate(ctx, err, opRead, "")

@@ -63,7 +63,7 @@ func (s *Service) newID(ctx context.Context, socket string) (id messages.CallID,
 	if enabled, err := s.enabled(ctx); err != nil {
 		return id, err
 	} else if !enabled {
-		return id, messages.Errorf(messages.Conflict, opUpload, "", "stored blobs need feature level %d, which the network has not reached", messages.LevelBlobs).
+		return id, messages.Errorf(messages.Conflict, opUpload, "", "the network cannot accept uploads until it reaches feature level %d", messages.LevelBlobs).
 			WithHint("upgrade all nodes, then run `flowcli upgrade finish`")
 	}
 	key := rand.Text()
@@ -201,7 +201,7 @@ func (s *Service) serveDelete(w http.ResponseWriter, r *http.Request, text strin
 		return err
 	}
 	if set.upload == nil {
-		return messages.Errorf(messages.Invalid, "delete upload", id.String(), "the ID belongs to a call, whose blobs are deleted when the call is no longer retained")
+		return messages.Errorf(messages.Invalid, "delete upload", id.String(), "only uploads can be deleted; this blob belongs to a call, and is deleted with the call's record")
 	}
 	if err := s.set(ctx, &messages.SetUpload{Id: id.Bytes()}); err != nil {
 		return err

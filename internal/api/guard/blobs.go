@@ -46,11 +46,27 @@ func (g *Guard) allowBlobs(ctx context.Context, processor string, id messages.Ca
 			if err := g.checkNeeds(ctx, who, rule.Needs(&messages.GetCallRequest{Id: id.String()})); !isRefusal(err) {
 				return err
 			}
+			if err := g.allowCaller(ctx, who, id); !isRefusal(err) {
+				return err
+			}
 		case upload.Owner == who.Name && upload.Created >= who.since && who.TokenHasSomewhere(access.RunTask):
 			return nil
 		}
 	}
 	return errBlobsDenied
+}
+
+// allowCaller returns an error unless who owns a call and may run it. Such a caller receives the
+// result from Run without READ_SOCKET, and the blobs are part of that result.
+func (g *Guard) allowCaller(ctx context.Context, who *identity, id messages.CallID) error {
+	call, err := g.callOf(ctx, who, id.String())
+	if err != nil {
+		return err
+	}
+	if !call.there || call.owner != who.Name || call.made < who.since {
+		return errBlobsDenied
+	}
+	return g.has(ctx, who, access.Need{Any: []access.Right{access.RunTask}, Call: id.String(), Own: true})
 }
 
 // blobReaders returns the identities of a processor's functions, or that of the request's sender.

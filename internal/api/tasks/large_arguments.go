@@ -66,10 +66,19 @@ func (a *largeArguments) stow(ctx context.Context) error {
 		return nil
 	}
 	if err := a.cluster.Bring(ctx, a.group, true, a.all); err != nil {
-		return err
+		return rejectLostBlob(err)
 	}
 	a.stowed = time.Now()
 	return nil
+}
+
+// rejectLostBlob converts the error for an argument whose blob is lost. Its kind, Gone, would tell
+// the client that the call has already run.
+func rejectLostBlob(err error) error {
+	if lost, ok := errors.AsType[*messages.Error](err); ok && errors.Is(err, messages.Gone) {
+		return messages.Errorf(messages.Invalid, "", "", "an argument refers to lost data: %s", lost.Reason).WithHint("upload the data again")
+	}
+	return err
 }
 
 // shallow copies arguments without copying their values.

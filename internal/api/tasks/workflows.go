@@ -199,7 +199,10 @@ func (t *Service) stow(ctx context.Context, home messages.GroupID, start *messag
 	if err != nil {
 		return err
 	}
-	return t.cluster.Bring(ctx, home, client, large)
+	if err = t.cluster.Bring(ctx, home, client, large); client {
+		return rejectLostBlob(err)
+	}
+	return err
 }
 
 // extractLarge replaces what is too large for the command with references, and returns the removed
