@@ -23,6 +23,7 @@ type outcomeBlobs struct {
 	staged    map[string]messages.Reference // by URL
 	artifacts []byte                        // as the worker sent them
 	err       error                         // as in Done.BlobError
+	brought   []messages.Large              // to the partition so far
 }
 
 // needsImport reports whether a worker's JSON may name a stored blob, or must be rejected. A
@@ -175,7 +176,7 @@ func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptErr
 		return nil
 	}
 	if s.values.Level() < messages.LevelBlobs {
-		return badResult(fmt.Errorf("files and large binary values need feature level %d; upgrade all nodes", messages.LevelBlobs))
+		return badResult(fmt.Errorf("the network cannot store files or large binary values until it reaches feature level %d; upgrade all nodes, then run `flowcli upgrade finish`", messages.LevelBlobs))
 	}
 	missing, err := s.resolveHandles(one, refs)
 	if err != nil {
@@ -184,15 +185,19 @@ func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptErr
 	for _, place := range places {
 		*place, _ = messages.ImportBlobs(*place, func(h messages.Handle) (messages.Reference, error) { return refs[h.URL], nil }) // handlesIn has checked it
 		if len(*place) > messages.MaxValue {
-			return tooLarge(fmt.Errorf("a value and its blob handles are too large: %d bytes (limit %d)", len(*place), messages.MaxValue))
+			return tooLarge(fmt.Errorf("the JSON of a value, including its references to files, is too large: %d bytes (limit %d)", len(*place), messages.MaxValue))
 		}
 	}
 	if len(missing) == 0 {
 		return nil
 	}
+	// Bring keeps only its own blobs from expiring, so it must include those of the result while it
+	// transfers large artifacts.
+	missing = slices.Concat(one.blobs.brought, missing)
 	if err := awaitSpace(one.blobs.ctx, func() error { return s.values.Bring(one.blobs.ctx, s.group, false, missing) }, s.isRunning); err != nil {
 		return transferError(err)
 	}
+	one.blobs.brought = missing
 	return nil
 }
 

@@ -37,11 +37,13 @@ type blobWorld struct {
 	*fakeStore
 	respond   func(Work, *Done)
 	transfer  func(ctx context.Context, fetching bool) error
+	lastBring []messages.Reference
 	lifetimes atomic.Int64 // that workers have used, and that have not ended
 }
 
 func (w *blobWorld) Bring(ctx context.Context, group messages.GroupID, client bool, all []messages.Large) error {
 	if _, blobs := messages.SplitBlobs(all); len(blobs) > 0 {
+		w.set(func() { w.lastBring = blobs })
 		if err := w.transfer(ctx, false); err != nil {
 			return err
 		}
@@ -115,6 +117,20 @@ func TestOutcomeNamesBlobs(t *testing.T) {
 		if got := w.brought(); !slices.Equal(got, []messages.Reference{newBlob.Reference(), allowedBlob.Reference()}) {
 			t.Errorf("brought %v, want all blobs except the input", got)
 		}
+	})
+}
+
+func TestResultIsRenewedWhileArtifactsAreStored(t *testing.T) {
+	inBlobWorld(t, func(t *testing.T, w *blobWorld) {
+		w.respond = func(_ Work, d *Done) {
+			d.Result, d.Artifacts = []byte(exported(allowedBlob)), []byte(`{"plot":`+newHandle+`}`)
+		}
+		w.run("f")
+		w.set(func() {
+			if len(w.lastBring) != 2 {
+				t.Errorf("the last transfer has the blobs %v, want the result and the artifact", w.lastBring)
+			}
+		})
 	})
 }
 
