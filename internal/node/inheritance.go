@@ -14,7 +14,7 @@ import (
 )
 
 // essentialVariables lists the environment variables that every program needs and that are safe to pass on.
-var essentialVariables = []string{"PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LANGUAGE", "LC_*", "TZ", "TMPDIR", "SSL_CERT_*", "*_PROXY", "*_proxy"}
+var essentialVariables = []string{"PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LANGUAGE", "LC_*", "TZ", "TMPDIR", "SSL_CERT_*", "NODE_EXTRA_CA_CERTS", "*_PROXY", "*_proxy"}
 
 // inherits returns a filter for the node's environment variables that a function or build receives.
 // Nodes often have credentials in their environment, so isolated code gets only the variables that

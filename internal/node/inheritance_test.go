@@ -30,3 +30,10 @@ func TestClosedNetworkWithholdsVariables(t *testing.T) {
 		t.Error("where admins alone have code run as the node, it gets all, and what runs apart what it needs")
 	}
 }
+
+// Without the variable, npm silently retries a registry whose certificate comes from a private CA.
+func TestIsolatedBuildsInheritTheCAsOfNodeJS(t *testing.T) {
+	if !(Config{}).inherits(nil, nil)("NODE_EXTRA_CA_CERTS", true) {
+		t.Error("the variable is withheld")
+	}
+}
