@@ -71,3 +71,14 @@ func TestUploadIsRetriedOnlyWithAllItsData(t *testing.T) {
 		t.Errorf("from a failing reader: %v", err)
 	}
 }
+
+func TestClosedDownloadDoesNotResume(t *testing.T) {
+	r, err := flakyBlobs(t, "data").Open(t.Context(), blobHandleOf("data"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	if got, err := io.ReadAll(r); err == nil {
+		t.Errorf("read %q after Close", got)
+	}
+}

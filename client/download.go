@@ -15,8 +15,8 @@ import (
 )
 
 // Open downloads a blob. An interrupted download resumes automatically. The reader returns io.EOF only
-// if the data matches the blob's hash. Errors: NotFound (the blob is unknown, or you may not read its
-// call), Gone (its call was deleted, or all copies are lost), Unavailable.
+// if the data matches the blob's hash. Errors: NotFound (the handle is unknown or has expired, or you
+// may not read its call), Gone (all copies are lost), Unavailable.
 func (c *Client) Open(ctx context.Context, b Blob) (io.ReadCloser, error) {
 	if head, data, ok := strings.Cut(b.URL, ";base64,"); ok && strings.HasPrefix(head, "data:") {
 		return io.NopCloser(base64.NewDecoder(base64.StdEncoding, strings.NewReader(data))), nil
@@ -25,8 +25,10 @@ func (c *Client) Open(ctx context.Context, b Blob) (io.ReadCloser, error) {
 	if !ok {
 		return nil, invalidBlob(b)
 	}
-	d := &download{ctx: ctx, client: c, url: b.URL, hash: hash[:], hasher: blake3.New(len(hash), nil)}
+	ctx, cancel := context.WithCancel(ctx)
+	d := &download{ctx: ctx, cancel: cancel, client: c, url: b.URL, hash: hash[:], hasher: blake3.New(len(hash), nil)}
 	if err := d.resume(); err != nil {
+		cancel()
 		return nil, err
 	}
 	return d, nil
@@ -37,6 +39,7 @@ const maxResumes = 3
 
 type download struct {
 	ctx    context.Context
+	cancel context.CancelFunc
 	client *Client
 	url    string
 	hash   []byte
@@ -70,6 +73,9 @@ func (d *download) resume() error {
 
 func (d *download) Read(p []byte) (int, error) {
 	for resumes := 0; ; resumes++ {
+		if err := d.ctx.Err(); err != nil {
+			return 0, err
+		}
 		n, err := d.body.Read(p)
 		d.offset += int64(n)
 		switch {
@@ -78,7 +84,7 @@ func (d *download) Read(p []byte) (int, error) {
 		case bytes.Equal(d.hasher.Sum(nil), d.hash):
 			return 0, io.EOF
 		case err == io.EOF:
-			return 0, messages.Errorf(messages.Unavailable, "download", d.url, "the data does not match the blob's hash")
+			return 0, messages.Errorf(messages.Unavailable, "download", d.url, "the downloaded data is corrupt: it does not match the blob's hash")
 		case resumes == maxResumes:
 			return 0, messages.Errorf(messages.Unavailable, "download", d.url, "the transfer keeps failing after %d bytes: %v", d.offset, err)
 		}
@@ -89,4 +95,8 @@ func (d *download) Read(p []byte) (int, error) {
 	}
 }
 
-func (d *download) Close() error { return d.body.Close() }
+// Close also keeps Read from resuming the download.
+func (d *download) Close() error {
+	defer d.cancel()
+	return d.body.Close()
+}

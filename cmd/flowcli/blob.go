@@ -44,7 +44,7 @@ HANDLE can be any JSON value, and all its blobs are saved as files.`,
 		case c.saveTo != "":
 			return c.save(cmd.Context(), found)
 		case len(found) > 1:
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "the value contains %d blobs", len(found)).WithHint("save them with --save DIR")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "the value contains %d blobs, but only one can be written to stdout", len(found)).WithHint("save them with --save DIR")
 		}
 		return c.download(cmd.Context(), found[0].Blob, c.out, new(transfer))
 	})

@@ -97,7 +97,7 @@ func (c *cli) save(ctx context.Context, found []namedBlob) error {
 	var size int64
 	for _, b := range found {
 		if size += int64(b.Size); b.inside != "" && !filepath.IsLocal(b.inside) {
-			return messages.Errorf(messages.Invalid, "save", b.name, "the path %q leads outside of its directory", b.inside)
+			return messages.Errorf(messages.Invalid, "save", b.name, "the file %q would be saved outside the destination directory", b.inside)
 		}
 	}
 	bar, taken, top := c.newTransfer("downloading", size), map[string]int{}, ""

@@ -35,3 +35,9 @@ func TestUploadRejectsALinkCycle(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestUploadRejectsAnEmptyPath(t *testing.T) {
+	if files := new(fileList); files.add(".", nil) == nil {
+		t.Errorf("it would upload %d files from the current directory", len(files.paths))
+	}
+}

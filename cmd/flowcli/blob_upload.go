@@ -116,6 +116,8 @@ func (l *fileList) add(relative string, parents []fs.FileInfo) error {
 	file := filepath.Join(l.root, relative)
 	info, err := os.Stat(file)
 	switch {
+	case l.root == "": // probably an unset shell variable
+		return errors.New(`the path is empty; to upload the current directory, use "."`)
 	case err != nil:
 		return err
 	case !utf8.ValidString(info.Name()) || strings.Contains(relative, `\`):

@@ -196,7 +196,7 @@ const typeRetry = "elasticcode.errors.Retry"
 // whose function wanted to be tried again says why it was not.
 func goingOn(call *messages.CallInfo, failed error) error {
 	if file := fileOnlyHere(call.Error); file != "" {
-		return hinted{failed, "functions do not run in your current directory; use an absolute path that exists on the node: " + file}
+		return hinted{failed, "functions do not run in your current directory; upload the file with `flowcli run SOCKET --file NAME=PATH`, or use an absolute path that exists on the node: " + file}
 	}
 	if call.IsWorkflow && call.Error.GetType() == "not_a_list" && (call.Error.GetPath() == "" || call.Error.GetPath() == "0") {
 		return hinted{failed, `pass a list with --data '["a", "b"]', or the lines of a file with --lines FILE`} // a rerun would get the same
