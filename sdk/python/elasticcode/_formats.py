@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import functools
 import io
+from binascii import a2b_base64, b2a_base64
+from contextlib import suppress
 from importlib import import_module
 
 from ._tags import is_a, mark
@@ -17,6 +19,7 @@ ARRAY = "application/x-npy"
 ARROW = "application/vnd.apache.arrow.file"
 _TABLE = ARROW + ";class="
 _UNNAMED = "$flow.unnamed"  # the column of a Series without a name
+_LABELS = b"$flow.columns"  # in the metadata of a table: a base64 Arrow file whose index has the column labels
 _MAX_HEADER = 10 + 65535  # bytes before the data, in version 1.0 of the .npy format
 
 
@@ -77,12 +80,34 @@ def _write_table(table: Any) -> tuple[str, list[memoryview]]:
         return _TABLE + "polars.DataFrame", [memoryview(table.write_ipc(None, compression="uncompressed").getvalue())]
     arrow, cls, out = _arrow(), "pyarrow.Table", _Buffers()
     if is_a(table, "pandas.Series"):
-        table, cls = arrow.Table.from_pandas(table.to_frame(_UNNAMED) if table.name is None else table.to_frame()), "pandas.Series"
+        table, cls = _from_pandas(table.to_frame(_UNNAMED) if table.name is None else table.to_frame()), "pandas.Series"
     elif is_a(table, "pandas.DataFrame"):
-        table, cls = arrow.Table.from_pandas(table), "pandas.DataFrame"
+        table, cls = _from_pandas(table), "pandas.DataFrame"
+    for field in table.schema:  # pyarrow writes these columns, but cannot read them
+        if arrow.types.is_dictionary(field.type) and getattr(field.type.value_type, "extension_name", "").startswith("pandas."):
+            raise ValueError("categories that are intervals or periods are not supported; pass labels= to pandas.cut(), or convert them with astype(str)")
     with arrow.ipc.new_file(out, table.schema) as writer:
         writer.write_table(table.unify_dictionaries())  # the file format allows one dictionary for each column
     return _TABLE + cls, out.buffers
+
+
+def _from_pandas(frame: Any) -> Any:
+    """Converts a DataFrame to an Arrow table.
+
+    Arrow turns column labels into strings, and cannot restore labels such as categories, dates or booleans. It does
+    restore them in an index, so they are also stored as the index of a second table.
+    """
+    convert, labels = _arrow().Table.from_pandas, frame.columns
+    if all(level.inferred_type in ("string", "integer", "empty", "mixed-integer") for level in getattr(labels, "levels", [labels])):
+        return convert(frame)
+    frame = frame.copy(deep=False)
+    frame.columns = [str(label) for label in labels]
+    table = convert(frame)
+    try:
+        _, buffers = _write_table(convert(_package("pandas").DataFrame(index=labels)))
+    except (TypeError, ValueError, NotImplementedError):  # labels that Arrow cannot represent stay strings
+        return table
+    return table.replace_schema_metadata({**table.schema.metadata, _LABELS: b2a_base64(b"".join(buffers))})
 
 
 def _package(name: str) -> Any:
@@ -95,7 +120,7 @@ def _package(name: str) -> Any:
 def _arrow() -> Any:
     arrow = _package("pyarrow")
     if [int(part) for part in arrow.__version__.split(".")[:3] if part.isdigit()] < [14, 0, 1]:
-        raise ValueError(f"pyarrow 14.0.1 or later is required, because version {arrow.__version__} can run code from the data that it reads")
+        raise ValueError(f"pyarrow 14.0.1 or later is required, because version {arrow.__version__} has a vulnerability that lets a malicious table run code")
     return arrow
 
 
@@ -117,7 +142,13 @@ def _read_table(data: Any) -> Any:
 
 def _read_frame(data: Any) -> Any:
     _package("pandas")
-    return _read_table(data).to_pandas().copy()  # without the copy, some columns are read-only
+    with suppress(ImportError):  # registers intervals and periods, which pandas otherwise does only when it writes them
+        import_module("pandas.core.arrays.arrow.extension_types")
+    table = _read_table(data)
+    frame = table.to_pandas(integer_object_nulls=True).copy()  # without the copy, some columns are read-only
+    if labels := (table.schema.metadata or {}).get(_LABELS):
+        frame.columns = _read_table(a2b_base64(labels)).to_pandas().index
+    return frame
 
 
 def _read_series(data: Any) -> Any:

@@ -109,6 +109,14 @@ class Shared:
                 self.assertEqual(Socket("functions.kind")(value), type(value).__name__)
                 self.same(steps.run(value), value)
 
+    def test_unusual_labels_and_columns_arrive_equal(self):
+        days = pd.date_range("2020", periods=2)
+        labels = [[False, True], pd.CategoricalIndex(["b", "a"], name="kind"), pd.interval_range(0, 2), days.date, days.to_period(), [0.5, 1.5], [["n", "n"], [False, True]]]
+        values = [pd.Series([1, 2], days.to_period()), pd.Series([2**62 + 1, None], dtype=object), pd.Series([1], name=("a", 1))]
+        for n, value in enumerate(values + [pd.DataFrame([[1, 2]], columns=each) for each in labels]):
+            with self.subTest(n):
+                self.same(Socket("functions.echo")(blob(value)), value)
+
     def test_a_binary_task_needs_no_blob_calls(self):
         for value in GRID, LARGE_GRID, FRAME["count"], LARGE_FRAME[["count"]]:
             result = Socket("functions.negate")(blob(value))
@@ -143,6 +151,7 @@ class Shared:
             (np.array([{}]), "Python objects"),
             (pd.DataFrame({"mixed": [1, "a"]}), "column mixed"),
             (pd.DataFrame([[1, 2]], columns=["a", "a"]), "Duplicate column"),
+            (pd.cut(pd.Series([1, 5]), 2), "pass labels="),
         ):
             self.assertRaisesRegex(Refused, cause, Socket("functions.echo"), blob(value))
         self.assertRaisesRegex(TypeError, "MaskedArray", blob, np.ma.array([1]))
