@@ -98,3 +98,45 @@ func TestMissingInputBlobEndsTheWorker(t *testing.T) {
 		t.Errorf("the worker %s", e.Reason)
 	}
 }
+
+// callWithDirectory calls a function with a directory that contains the file "a".
+func callWithDirectory(t *testing.T, s *subject, function string) *Done {
+	t.Helper()
+	b := newNodeBlobs(t, nil)
+	r := b.put(t, "data")
+	handle := messages.ExportBlobs(messages.Blob{Hash: r.Hash, Size: r.Size, Name: "a"}.Stored(), messages.NewCallID("call", 1, 0))
+	w := work("call", function, fmt.Sprintf(`{"$flow.dir":{"a":%s}}`, handle))
+	w.Blobs, w.Inputs = b, []messages.Reference{r}
+	if err := s.Send(w); err != nil {
+		t.Fatal(err)
+	}
+	expect[Begun](s)
+	return expect[*Done](s)
+}
+
+func TestNodeJSReceivesADirectory(t *testing.T) {
+	s := inNodeJS(t, `exports.add = (d) => { require("fs").writeFileSync(d.path + "/b", "new"); return [d.path, d] }`, takes("add", "d"))
+	expect[Ready](s)
+	d := callWithDirectory(t, s, "add")
+	if !strings.Contains(string(d.Result), filepath.Base(s.dir)+"/") {
+		t.Errorf("the path would outlive a killed worker: %s, %v", d.Result, d.Failure)
+	}
+	if !strings.Contains(string(d.Result), `"a":{"$flow.blob":"`+messages.BlobPath) || len(d.NewBlobs) != 1 {
+		t.Errorf("got %s, want the handle of a and the data of b", d.Result)
+	}
+}
+
+func TestWorkingDirectoryIsSentWithoutSecretsAndInputs(t *testing.T) {
+	for _, s := range []*subject{
+		start(t, "def here(d):\n    return d.path and type(d)('.')\n"),
+		inNodeJS(t, `exports.here = (d) => d.path && elasticcode.directory(".")`, takes("here", "d")),
+	} {
+		expect[Ready](s)
+		if _, err := s.writeSecrets(messages.Environment{Files: map[string]string{"KEY": "secret"}}); err != nil {
+			t.Fatal(err)
+		}
+		if d := callWithDirectory(t, s, "here"); string(d.Result) != `{"$flow.dir":{}}` {
+			t.Errorf("got %s, %v", d.Result, d.Failure)
+		}
+	}
+}

@@ -122,7 +122,7 @@ func (o *outputs) write(store *blob.Store, url string, data []byte) (err error) 
 	w := o.open[url]
 	if w == nil {
 		if len(o.open) >= maxOpenBlobs || len(o.staged) >= maxNewBlobs {
-			return messages.Errorf(messages.Invalid, "store blob", "", "the call created too many blobs (limit %d, and %d unfinished ones)", maxNewBlobs, maxOpenBlobs)
+			return messages.Errorf(messages.Invalid, "store blob", "", "the call created too many blobs (limit %d in total, and %d being written concurrently)", maxNewBlobs, maxOpenBlobs)
 		}
 		if w, err = store.Create(); err != nil {
 			return err

@@ -73,7 +73,7 @@ class Blobs {
   artifact(name, value) {
     checkName(name);
     if (!isBlob(value) && !(value instanceof File)) throw new TypeError('an artifact must be a Buffer, file(path) or blob(array)');
-    if (!this.supported) throw new BadResult(`an artifact must be stored, but ${TOO_OLD}`);
+    if (!this.supported) throw new BadResult(`cannot store the artifact: ${TOO_OLD}`);
     if (this.artifacts?.size === MAX_ARTIFACTS && !this.artifacts.has(name)) throw new RangeError(`the call has too many artifacts (limit ${MAX_ARTIFACTS})`);
     const handle = storedHandle(value) ?? this.store(contentOf(value));
     (this.artifacts ??= new Map()).set(name, { ...handle, type: handle.type === BYTES ? typeOf(name) : handle.type, name });

@@ -2,10 +2,9 @@
 // Reads the stored blobs in a call's arguments. The node links them into a directory, by their hash.
 
 const fs = require('node:fs');
-const { tmpdir } = require('node:os');
 const { basename, dirname, join } = require('node:path');
 const { allocate, headSize } = require('elasticcode/lib/arrays.cjs');
-const { File, checkRelative, readRange } = require('elasticcode/lib/files.cjs');
+const { File, checkRelative, directory: localDirectory, readRange } = require('elasticcode/lib/files.cjs');
 const { BLOB_PATH, storedHandle, unnamedBlobs } = require('elasticcode/lib/tags.cjs');
 const { decode, hasTags } = require('elasticcode/lib/values.cjs');
 const { readAll } = require('./pipe.cjs');
@@ -25,6 +24,12 @@ function isWritable(path) {
   }
 }
 
+/** Returns a text that changes when a file or link is modified, moved or replaced. @param {string} path */
+function stampOf(path) {
+  const { ino, size, mtimeMs } = fs.lstatSync(path);
+  return `${ino} ${size} ${mtimeMs} ${path}`;
+}
+
 /** Reads a blob as a Buffer or typed array, if one can represent it. @param {AnyFile} file @param {string} path */
 function load(file, path) {
   const fd = fs.openSync(path, 'r');
@@ -40,9 +45,12 @@ function load(file, path) {
 }
 
 class Inputs {
+  home = process.cwd(); // the node removes this directory when the worker exits
   temporary = ''; // contains the paths that the running call has requested
   /** @type {Map<object, string>} */
   paths = new Map();
+  /** The received files at those paths, by their stamps. @type {Map<string, AnyFile>} */
+  placed = new Map();
   /** @type {Source | undefined} */
   downloads;
 
@@ -81,12 +89,19 @@ class Inputs {
   path(received) {
     let path = this.paths.get(received);
     if (path) return path;
-    this.temporary ||= fs.mkdtempSync(join(tmpdir(), 'flow-inputs-'));
+    this.temporary ||= fs.mkdtempSync(join(this.home, '.flow-call-'));
     path = fs.mkdtempSync(`${this.temporary}/`);
     if (received instanceof File) this.place(received, (path = join(path, received.name || 'blob')));
     else for (const [relative, file] of received.files) this.place(file, join(path, checkRelative(relative)));
     this.paths.set(received, path);
     return path;
+  }
+
+  /** Includes the changes that the function has made. @type {NonNullable<Source['list']>} */
+  list(received) {
+    const path = this.paths.get(received);
+    if (!path || !fs.existsSync(path)) return undefined;
+    return new Map([...localDirectory(path).files].map(([relative, file]) => [relative, this.placed.get(stampOf(file.path)) ?? file]));
   }
 
   /** Makes a file appear at a path. A process that could change the stored blob gets a copy. @param {AnyFile} file @param {string} path */
@@ -98,6 +113,9 @@ class Inputs {
     if (!link) throw new Error('the file has no path, because the node did not fetch it for the running call; use save() or stream()');
     if (isWritable(link)) fs.copyFileSync(link, path, fs.constants.COPYFILE_FICLONE);
     else fs.symlinkSync(link, path);
+    const earlier = new Date(Date.now() - 2000); // so that even an immediate write changes the stamp
+    fs.lutimesSync(path, earlier, earlier);
+    this.placed.set(stampOf(path), file);
   }
 
   /** Removes the paths of a call that has ended. */
@@ -110,6 +128,7 @@ class Inputs {
     }
     this.temporary = '';
     this.paths.clear();
+    this.placed.clear();
   }
 }
 

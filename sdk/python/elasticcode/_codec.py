@@ -24,8 +24,8 @@ MAX_INLINE_TOTAL = 128 << 10  # bytes of the inline blobs in one value
 MAX_ARTIFACTS = 100
 
 # Reasons why a value cannot contain a stored blob.
-ONLY_INLINE = "stored blobs are allowed only in the arguments and results of calls"
-IN_DURABLE = "a durable function cannot create a stored blob, so create it in a task"
+ONLY_INLINE = "files and large binary values are allowed only in the arguments and results of calls"
+IN_DURABLE = "a durable function cannot create a stored blob (a file or large binary value); create it in a task that the function calls"
 
 _HANDLE_KEYS = {BLOB, "type", "size", "name"}
 _CONTAINERS = {"class", "None", "NoneType", "Optional", "Union", "list", "List", "Sequence"}  # words of an annotation
@@ -70,7 +70,7 @@ class Content:
             for left in range(self.size, 0, -CHUNK):
                 chunk = buffer[:left]
                 count, now = file.readinto(chunk), os.fstat(file.fileno())
-                if count < len(chunk) or now.st_size <= self.size and now.st_mtime_ns != before.st_mtime_ns:  # a log may grow
+                if count < len(chunk) or now.st_ino != before.st_ino or now.st_size <= self.size and now.st_mtime_ns != before.st_mtime_ns:  # a log may grow
                     raise ValueError(f"{self.path} was changed while it was being sent")
                 yield [chunk]
 

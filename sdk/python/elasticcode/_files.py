@@ -10,6 +10,7 @@ import os
 import shutil
 import stat
 import sys
+import time
 from binascii import a2b_base64
 from pathlib import Path
 
@@ -25,13 +26,14 @@ if TYPE_CHECKING:
 
 CHUNK = 1 << 20  # bytes that are copied at a time
 _MAX_NAME = 255  # bytes
+_SECRETS = "worker-*/.secrets"  # the node puts secret files in the working directory of a function
 
 
 class Source:
     """Reads the content of blobs. This base class is for durable functions, which cannot read stored blobs."""
 
     def open(self, handle: Handle) -> BinaryIO:
-        raise ValueError("a durable function cannot read a stored blob; pass the blob to a task that reads it")
+        raise ValueError("a durable function cannot read a stored blob (a file or large binary value); pass the blob to a task that reads it")
 
     def is_available(self, handle: Handle) -> bool:
         """Reports whether a blob should be decoded when it is received. Otherwise it stays a Blob."""
@@ -47,7 +49,7 @@ class Source:
         with stream:
             data = bytearray(handle["size"])
             if stream.readinto(data) != len(data):
-                raise ValueError(f"the blob has fewer than the {len(data)} bytes that its handle specifies")
+                raise ValueError(f"the blob is truncated: expected {len(data)} bytes")
         return data
 
     def copy(self, handle: Handle, path: Path) -> None:
@@ -57,6 +59,7 @@ class Source:
     def link(self, handle: Handle, path: Path) -> None:
         """Makes the content available at a temporary, read-only path."""
         self.copy(handle, path)
+        os.utime(path, (time.time() - 2,) * 2)  # so that even an immediate write changes the stamp
         if os.name == "posix":  # Windows cannot remove read-only files
             path.chmod(0o444)
 
@@ -213,6 +216,7 @@ class Directory(metaclass=_Kind):
 
     __flow_kinds__ = ("Directory",)
     _files: dict[str, File] | None = None  # of a received directory
+    _stamps: dict[str, object]  # of those files, when they were placed below _path
     _path: Path | None = None
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
@@ -226,7 +230,12 @@ class Directory(metaclass=_Kind):
     @property
     def files(self) -> dict[str, File]:
         """The files by their relative paths, such as `train/1.png`. Reading this property transfers no data."""
-        return dict(_walk(self.path, "", ()) if self._files is None else self._files)
+        if self._files is None:
+            return dict(_walk(self.path, "", ()))
+        if self._path is None or not self._path.exists():
+            return dict(self._files)
+        # The program may have added, replaced or removed files.
+        return {name: self._files[name] if self._stamps.get(name) == stamp(file) else file for name, file in _walk(self._path, "", ())}
 
     @property
     def path(self) -> Path:
@@ -236,6 +245,7 @@ class Directory(metaclass=_Kind):
             for path, file in self._below(root):
                 path.parent.mkdir(parents=True, exist_ok=True)
                 file._source.link(file._handle, path)
+            self._stamps = {name: stamp(root / name) for name in self._files or ()}
             self._path = root
         return self._path
 
@@ -279,13 +289,19 @@ def received_directory(files: Mapping[str, File]) -> Directory:
     return directory
 
 
+def stamp(path: str | os.PathLike[str]) -> object:
+    """Returns a value that changes when a file or link is modified or replaced."""
+    info = os.lstat(path)
+    return info.st_ino, info.st_size, info.st_mtime_ns
+
+
 def _walk(path: Path, prefix: str, parents: tuple[Path, ...]) -> Iterator[tuple[str, File]]:
     if (real := path.resolve()) in parents:
         raise ValueError(f"{path} is a symbolic link to a directory that contains it")
     for name in sorted(os.listdir(path)):
         if not (path / name).is_dir():
             yield _check_path(prefix + name), File(path / name)
-        elif not name.startswith(TEMPORARY):
+        elif not (name.startswith(TEMPORARY) or (real / name).match(_SECRETS)):
             yield from _walk(path / name, f"{prefix}{name}/", (*parents, real))
 
 

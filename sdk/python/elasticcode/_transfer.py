@@ -60,7 +60,7 @@ class _Transfer(_client.Request):
             return None
         self.close(reuse=False)
         if failure.status == 404 and not failure.body.startswith(b"{"):
-            raise Refused(f"{self.endpoint.route.url} does not support stored blobs; upgrade all nodes of the network")
+            raise Refused(f"{self.endpoint.route.url} does not support stored blobs (files and large binary values); upgrade all nodes of the network")
         pause = self.received(failure)
         assert not isinstance(pause, dict)
         time.sleep(pause)

@@ -60,6 +60,12 @@ def copy_tree(directory):
     return Directory(copy)
 
 
+def change_tree(directory):
+    (directory / "a/0.txt").replace(directory / "a/1.txt")
+    (directory / "new.txt").write_text("new")
+    return [directory, [name for name, file in directory.files.items() if not file.url]]
+
+
 def report(fails):
     this_call().artifact("plot.png", b"replaced")
     this_call().artifact("plot.png", b"png")

@@ -22,6 +22,8 @@ size() { wc -c <"$data"; }
 upper() { tr a-z A-Z <"$1" >"$FLOW_OUT/upper.txt"; printf '{"file": "%s", "version": 3.10, "other": "/tmp"}' "$FLOW_OUT/upper.txt"; }
 tree() { cp -L "$1/a/0.txt" "$FLOW_OUT"; echo "$FLOW_OUT"; }
 member() { echo "$1/a/0.txt"; }
+edit() { sed -i s/a/X/ "$1"; echo "$1"; }
+beside() { tr a X <"$1" >"$1.new"; echo "$1.new"; }
 missing() { echo "$FLOW_OUT/missing"; }
 count() { find "$FLOW_OUT" "$FLOW_ARTIFACTS" | wc -l; [[ -z $1 ]] || touch "$FLOW_OUT/$1" "$FLOW_ARTIFACTS/$1"; }
 fail() { echo why >"$FLOW_ARTIFACTS/log.txt"; return 1; }
@@ -89,6 +91,11 @@ class Shared:
         copy = socket("copy_tree")(tree).save(self.folder() / "new")
         self.assertEqual(contents(Directory(copy).files), {**contents(tree.files), "new.txt": b"0"})
         self.assertEqual(os.listdir(socket("echo")(self.tree(0))), [])
+
+    def test_changes_to_a_received_directory_are_sent(self):
+        tree, new = socket("change_tree")(self.tree(3))
+        self.assertEqual(contents(tree.files), {"a/1.txt": b"0", "a/2.txt": b"2", "new.txt": b"new"})
+        self.assertEqual(new, ["a/1.txt", "new.txt"])
 
     def test_an_upload_serves_many_calls(self):
         data, file, tree = upload(b"abc"), upload(self.file()), upload(self.tree(1))
@@ -192,6 +199,10 @@ class OnNode(Shared, Deployment):
         self.assertEqual(contents(Socket("shell.tree")(self.tree(2)).files), {"0.txt": b"0"})
         self.assertEqual(Socket("shell.member")(self.tree(2)).read_bytes(), b"0")
         self.assertRaisesRegex(RemoteError, "cannot be sent.*No such file", Socket("shell.missing"))
+
+    def test_bash_returns_what_is_at_the_path(self):
+        for name in "edit", "beside":
+            self.assertEqual(Socket("shell." + name)(self.file()).read_bytes(), b"X,b")
 
     def test_each_script_starts_with_empty_directories(self):
         self.assertEqual([Socket("shell.count")(name) for name in ("", "", "left", "", "")], [2] * 5)

@@ -16,7 +16,7 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode import File, Full, Gone, Refused, Result, Socket, _client, _meter, _mux, _replay, flush, upload  # noqa: E402
+from elasticcode import File, Full, Gone, Refused, Result, Socket, _client, _codec, _meter, _mux, _replay, flush, upload  # noqa: E402
 
 DATA = os.urandom(3 << 20)
 ID = "00000000-0000-7000-8000-000000000000"
@@ -165,6 +165,13 @@ class Transfers(unittest.TestCase):
         self.path.write_bytes(DATA)
         with mock.patch.object(_meter.Meter, "add", lambda *_: os.truncate(self.path, 0)):
             self.assertRaisesRegex(Refused, "was changed", upload, File(self.path))
+
+    def test_a_file_that_is_replaced_by_a_longer_one_is_not_sent(self):
+        self.path.write_text("old")
+        content, new = _codec.Content(path=str(self.path)), self.path.with_name("new")
+        new.write_text("longer")
+        new.replace(self.path)
+        self.assertRaisesRegex(ValueError, "was changed", list, content.chunks())
 
     def test_a_download_resumes_on_another_node(self):
         self.faults = ["cut", "cut"]

@@ -26,6 +26,7 @@ class ScriptFiles:
         self.root: str = self.outputs.directory()
         self.out, self.artifacts = os.path.join(self.root, "out"), os.path.join(self.root, "artifacts")
         self.inputs: dict[str, Any] = {}  # Files and Directories by path
+        self.stamps: dict[str, object] = {}  # of the Files, to detect those that the script has replaced
         with suppress(OSError):
             os.rename(ScriptFiles.spare, self.root)
         if not self.is_empty():  # it is missing, or a background process has written to it
@@ -44,20 +45,22 @@ class ScriptFiles:
         """Replaces the blobs and directories in an argument with their paths."""
         if type(value) is dict and (BLOB in value or DIRECTORY in value):
             from .bundled._codec import revive_tag
+            from .bundled._files import stamp
             from .inputs import Fetched
 
             received = revive_tag(value, Fetched(self.fetched), "File")
             if received is not value:
-                path = os.fspath(received)
-                self.inputs[path] = received
-                self.inputs.update((os.path.join(path, name), file) for name, file in getattr(received, "files", {}).items())
+                members, path = getattr(received, "files", None), os.fspath(received)
+                files = {path: received} if members is None else {os.path.join(path, name): file for name, file in members.items()}
+                self.inputs.update({path: received, **files})
+                self.stamps.update((each, stamp(each)) for each in files)
                 return path
         return map_members(value, self.to_paths)
 
     def encode(self, value: Any, dumps: Callable[[Any], str]) -> str:
-        """Returns a result as JSON. The paths of inputs, and those below $FLOW_OUT, become blobs and directories."""
+        """Returns a result as JSON. Paths in the call's temporary directory become blobs and directories."""
         from .bundled._codec import Encoder
-        from .bundled._files import Directory, File
+        from .bundled._files import Directory, File, stamp
 
         encoder = Encoder()
 
@@ -65,9 +68,11 @@ class ScriptFiles:
             if type(value) is not str or not value.startswith(self.root):
                 return map_members(value, to_tags)
             path = os.path.normpath(value)
-            if path in self.inputs:
+            exists = path.startswith(self.root + "/") and os.path.exists(path)
+            replaced = exists and path in self.stamps and self.stamps[path] != stamp(path)
+            if path in self.inputs and not replaced:
                 return encoder.tag(self.inputs[path])
-            if (path + "/").startswith(self.out + "/"):
+            if exists or (path + "/").startswith(self.out + "/"):
                 return encoder.tag(Directory(path) if os.path.isdir(path) else File(path))
             return value
 

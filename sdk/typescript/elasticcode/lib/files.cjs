@@ -12,6 +12,7 @@ const worker = require('./worker.cjs');
 const CHUNK = 1 << 20; // bytes of one read
 const MAX_LABEL = 255; // bytes of a name or a type; MaxBlobLabel of package messages
 const CONCURRENCY = 8; // of the downloads for one value
+const INTERNAL = /\/(\.flow-call-[^/]*|worker-[^/]+\/\.secrets)$/; // the inputs and secret files in a function's working directory
 
 const TYPES = new Map(Object.entries({
   '.png': 'image/png', '.jpg': 'image/jpeg', '.jpeg': 'image/jpeg', '.gif': 'image/gif', '.webp': 'image/webp', '.svg': 'image/svg+xml',
@@ -29,6 +30,7 @@ const TYPES = new Map(Object.entries({
  * @typedef {object} Source
  * @property {(handle: Handle, start: number, end: number, signal?: AbortSignal) => AsyncIterable<Buffer>} read
  * @property {(received: File | Directory) => string} [path]
+ * @property {(received: Directory) => Map<string, File> | undefined} [list] returns the files at the directory's path, if it has one
  */
 
 /** A file is on the local disk, inline (data and a handle), or stored (only a handle). @typedef {{path?: string, data?: Buffer, handle?: Handle, source?: Source}} Location */
@@ -46,7 +48,7 @@ function checkName(name) {
 
 /** Throws unless a path stays inside its directory. @param {string} path */
 function checkRelative(path) {
-  if (path.includes('\\') || !path.split('/').every(isFileName)) throw new Refused(`${JSON.stringify(path)} is not a valid path in a directory`);
+  if (path.includes('\\') || !path.split('/').every(isFileName)) throw new Refused(`${JSON.stringify(path)} is not a valid path in a directory: use a relative path without "..", empty parts or backslashes`);
   return path;
 }
 
@@ -57,7 +59,7 @@ function checkReadable() {
 /** @param {File | Directory} received @param {Source | undefined} source */
 function pathOf(received, source) {
   checkReadable();
-  if (!source?.path) throw new Refused('only the arguments of a running function have a path; use save() to download the content');
+  if (!source?.path) throw new Refused('the data is not on this machine, so it has no path; use save() to download it');
   return source.path(received);
 }
 
@@ -149,6 +151,7 @@ function* list(path, prefix = '', parents = []) {
   const real = fs.realpathSync(path);
   if (parents.includes(real)) throw new Refused(`${path} is a link to a directory that contains it`);
   for (const name of fs.readdirSync(path).sort()) {
+    if (INTERNAL.test(join(real, name))) continue;
     const child = join(path, name);
     const stats = fs.statSync(child);
     if (stats.isDirectory()) yield* list(child, `${prefix}${name}/`, [...parents, real]);
@@ -169,8 +172,9 @@ class Directory {
     return this.#location.path ?? pathOf(this, this.#location.source);
   }
 
+  /** @returns {Map<string, File>} */
   get files() {
-    return this.#location.files ?? new Map(list(this.path));
+    return this.#location.source?.list?.(this) ?? this.#location.files ?? new Map(list(this.path));
   }
 
   /** @param {string} path @param {{signal?: AbortSignal}} [options] */
