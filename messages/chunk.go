@@ -13,6 +13,17 @@ func PackChunk(level uint32, text []byte) []byte {
 	if level < LevelBlake3 {
 		return text
 	}
+	// Numbers and base64 do not shrink. A sample from the middle shows that at a fraction of the cost.
+	if len(text) >= 4*sampleBytes && len(compress(text[len(text)/2:][:sampleBytes])) == sampleBytes {
+		return text
+	}
+	return compress(text)
+}
+
+const sampleBytes = 8 << 10
+
+// compress returns the compressed text, or the text itself if compression saves too little.
+func compress(text []byte) []byte {
 	if packed := s2.Encode(nil, text); len(packed) < len(text)-len(text)/8 {
 		return packed
 	}
