@@ -252,6 +252,9 @@ func TestCacheIsBoundedInBytesOverAllGroups(t *testing.T) {
 	if b.get(75, &l) || !b.get(69, &l) {
 		t.Error("dropped the wrong ones")
 	}
+	if c.clear(); c.size != 0 || len(a.entries)+len(b.entries) != 0 {
+		t.Errorf("the cleared cache has %d bytes in %d entries", c.size, len(a.entries)+len(b.entries))
+	}
 }
 
 func TestStableValuesAreChecked(t *testing.T) {

@@ -73,6 +73,7 @@ func run(args []string) int {
 	}
 	o.config.Announce = notifying(cmp.Or[io.Writer](o.config.Announce, os.Stdout))
 	collectLess()
+	o.config.OwnsProcess = true
 	if o.config.Pprof == "" {
 		runtime.MemProfileRate = 0 // nobody could read the samples
 	}

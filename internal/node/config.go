@@ -71,6 +71,7 @@ type Config struct {
 	FeatureLevel string
 	Restored     bool   // the data directory is from a copy: what it lacks of what the node had acknowledged is given up
 	Pprof        string // address to serve profiles on; empty: none
+	OwnsProcess  bool   // nothing else runs in this process, so the node may force garbage collections
 	Traces       string // URL that receives traces by OTLP over HTTP; if empty, the OTEL_* variables decide
 	Logger       *slog.Logger
 	Announce     io.Writer // where the one line goes that says where it listens; default: stdout

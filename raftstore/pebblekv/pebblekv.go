@@ -213,6 +213,16 @@ func (s *Store) Flush() error {
 	}
 }
 
+// DropCache evicts all cached blocks.
+func (s *Store) DropCache() {
+	if s.enter() != nil {
+		return
+	}
+	defer s.inside.Done()
+	release := s.cache.Reserve(cacheSize)
+	release()
+}
+
 // Close ends the store, once all snapshots have been closed. What was not
 // flushed is left to the logs.
 func (s *Store) Close() error {

@@ -130,3 +130,14 @@ func TestReclaimWaitsForReadersAndKeepsNewWrites(t *testing.T) {
 	}))
 	f.wantOnly(func(i int) bool { return i == rewritten })
 }
+
+func TestDroppedCacheFillsAgain(t *testing.T) {
+	f := newFilled(t)
+	for range 2 {
+		f.wantOnly(func(int) bool { return true })
+		full := f.cache.Size()
+		if f.DropCache(); full < reclaimKeys*reclaimValue/2 || f.cache.Size() != 0 {
+			t.Fatalf("the cache had %d bytes after reading, and %d after dropping", full, f.cache.Size())
+		}
+	}
+}
