@@ -67,7 +67,7 @@ func jsonText(v any) (string, error) {
 func NewKey() (string, error) {
 	key, err := uuid.NewV7()
 	if err != nil {
-		return "", fmt.Errorf("generate idempotency key: %w", err)
+		return "", fmt.Errorf("cannot generate idempotency key: %w", err)
 	}
 	return key.String(), nil
 }
@@ -84,7 +84,7 @@ func Value(call *messages.CallInfo, v any) error {
 		return nil
 	}
 	if err := json.Unmarshal([]byte(call.GetResult()), v); err != nil {
-		return fmt.Errorf("decode result of call %s: %w", call.GetId(), err)
+		return fmt.Errorf("cannot decode result of call %s: %w", call.GetId(), err)
 	}
 	return nil
 }

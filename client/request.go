@@ -27,7 +27,7 @@ func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 				return answer(method(s, ctx, connect.NewRequest(m)))
 			}
 		}
-		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "the function is not a method of any API service")
+		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "invalid argument: must be a method of an API service")
 	})
 }
 

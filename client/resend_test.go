@@ -269,7 +269,7 @@ func TestAnswerIsNotResentAfterALostResponse(t *testing.T) {
 		l, address := serveLedger(t)
 		c := connectThrough(t, client.Options{}, newProxy(t, address, losing(1, lose)))
 		err := c.Started("id").Answer(within(t, time.Minute), "approved", true)
-		if _, requests := l.counts(); requests != 1 || !errors.Is(err, messages.Unavailable) || !strings.Contains(err.Error(), "may or may not") {
+		if _, requests := l.counts(); requests != 1 || !errors.Is(err, messages.Unavailable) || !strings.Contains(err.Error(), "cannot confirm") {
 			t.Errorf("%s: %d requests, %v", loss, requests, err)
 		}
 	}

@@ -27,12 +27,12 @@ func (c *Client) Resolve(ctx context.Context, id string) (string, error) {
 	found, err := Ask(ctx, c, messagesconnect.TasksClient.Resolve, &messages.ResolveRequest{Id: id})
 	switch {
 	case errors.Is(err, messages.Invalid), connect.CodeOf(err) == connect.CodeUnimplemented: // the ID is valid, so the method is missing
-		return "", messages.Errorf(messages.Conflict, op, id, "short IDs are not supported by this node's release; they need feature level %d", messages.LevelResolve).
+		return "", messages.Errorf(messages.Conflict, op, id, "this node's version is too old to support short IDs (they need feature level %d)", messages.LevelResolve).
 			WithHint("use the full ID, which -o wide shows, or upgrade the nodes")
 	case err != nil:
 		return "", err
 	case len(found.Calls) == 0:
-		return "", messages.Errorf(messages.NotFound, op, id, "no retained call matches this ID").WithHint("to list calls, run: flowcli ls calls")
+		return "", messages.Errorf(messages.NotFound, op, id, "no call matches this ID; old calls may have been deleted").WithHint("to list calls, run: flowcli ls calls")
 	case len(found.Calls) == 1:
 		return found.Calls[0].Id, nil
 	}

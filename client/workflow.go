@@ -105,7 +105,7 @@ func (c *Client) Answer(ctx context.Context, m *messages.AnswerRequest) (*messag
 				return to.flows.Answer(ctx, connect.NewRequest(m))
 			})
 		}
-		return nil, messages.Errorf(messages.Unavailable, "answer", "workflow "+m.Id, "the workflow may or may not have accepted the answer: %v", lost).
+		return nil, messages.Errorf(messages.Unavailable, "answer", "workflow "+m.Id, "cannot confirm that the workflow received the answer: %v", lost).
 			WithHint("check `flowcli workflow show %s` before you answer again", m.Id)
 	}
 	c.wrote(info.GetPosition())

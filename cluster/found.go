@@ -178,7 +178,7 @@ func Settle(ctx context.Context, s Situation, g Gossip, claim func(context.Conte
 		case <-changed:
 		case <-again.C:
 		case <-ctx.Done():
-			return d, messages.Errorf(messages.Deadline, "join a network", "", "no member of a network was found").WithHint("check --join and --expect")
+			return d, messages.Errorf(messages.Deadline, "join a network", "", "timed out looking for other nodes to join").WithHint("check --join and --expect")
 		}
 	}
 }

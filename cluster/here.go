@@ -17,7 +17,7 @@ func (r *Router) replica(group messages.GroupID) (Group, error) {
 	if g, ok := r.config.Local.Group(group); ok {
 		return g, nil
 	}
-	return nil, messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "the node has no replica of %s", group.Name())
+	return nil, messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node cannot serve the request: it has no replica of %s", group.Name())
 }
 
 // led gives a group's replica if it leads, as far as it knows.
@@ -30,7 +30,7 @@ func (r *Router) led(group messages.GroupID) (Group, error) {
 	if leader == r.config.Self {
 		return g, nil
 	}
-	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "the node does not lead %s", group.Name())
+	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node cannot serve the request: it is not the leader of %s", group.Name())
 	not.Leader = leader
 	return nil, not
 }
@@ -67,13 +67,13 @@ func (r *Router) queryHere(ctx context.Context, limit time.Duration, q *messages
 	}
 	// After a start the state is as of its last flush. A group without a majority cannot get further, and tells what it has.
 	if _, led := g.Leader(); !g.Current() && (led || len(r.config.Placement(group)) == 1) {
-		return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s is still applying its log", r.config.Self)
+		return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s is not ready: it is still applying its log", r.config.Self)
 	}
 	if q.GetIndex() > 0 {
 		wait, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		if err := g.WaitApplied(wait, q.GetIndex()); err != nil {
-			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s has not applied entry %d: %v", r.config.Self, q.GetIndex(), err)
+			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s has not caught up to log entry %d: %v", r.config.Self, q.GetIndex(), err)
 		}
 	}
 	return r.config.Query(ctx, q)

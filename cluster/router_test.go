@@ -149,7 +149,7 @@ func TestDeadlineSaysWhatWentWrong(t *testing.T) {
 	w.lead("")
 	for id, n := range w.nodes {
 		_, _, err := n.router.Propose(within(t, 50*time.Millisecond), 1, &messages.Tick{})
-		if !errors.Is(err, messages.Deadline) || !strings.Contains(err.Error(), "does not lead partition 1") {
+		if !errors.Is(err, messages.Deadline) || !strings.Contains(err.Error(), "is not the leader of partition 1") {
 			t.Errorf("%s: %v", id, err)
 		}
 	}

@@ -35,7 +35,7 @@ func (r *Router) Calls(ctx context.Context, all []*messages.Enqueue, tell func(i
 	}
 	switch {
 	case !known:
-		unknown := messages.Errorf(messages.NotLeader, t.op, t.subject(), "this node does not know which node leads the Raft group")
+		unknown := messages.Errorf(messages.NotLeader, t.op, t.subject(), "cannot route the request: the Raft leader is unknown")
 		for i := range all {
 			settle(i, nil, unknown)
 		}

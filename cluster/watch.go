@@ -181,7 +181,7 @@ func (w *Watch) tell(ctx context.Context, change proto.Message, now time.Time) {
 		clear(w.refused) // a name may be free now, for a machine with an empty disk
 		return
 	}
-	w.warn(ctx, "cannot record a node change in the model", "change", fmt.Sprintf("%T", change), "peer", node, "error", err)
+	w.warn(ctx, "cannot save a change to the list of nodes", "change", fmt.Sprintf("%T", change), "peer", node, "error", err)
 	if isUp {
 		w.refused[node] = now
 	}

@@ -54,7 +54,7 @@ func ParseSession(s string) (SessionID, error) {
 	node, boot, ok := strings.Cut(s, "/")
 	n, err := strconv.ParseUint(boot, 10, 64)
 	if !ok || err != nil || node == "" {
-		return SessionID{}, fmt.Errorf("parse session %q: want NODE/BOOT", s)
+		return SessionID{}, fmt.Errorf("invalid session ID %q: want NODE/BOOT", s)
 	}
 	return SessionID{NodeID(node), n}, nil
 }
@@ -212,7 +212,7 @@ func CallIDFrom(b []byte) CallID {
 func ParseCallID(s string) (CallID, error) {
 	u, ok := parseUUID(s)
 	if !ok || u[8]>>6 != 2 || u[6]>>4 != 7 && u[6]>>4 != 8 {
-		return CallID{}, &Error{Kind: ErrorKind_INVALID, Op: "read call id", Subject: s, Reason: "not the id of a call", Hint: "call IDs look like 0193a1b2-c3d4-7001-8f00-0123456789ab"}
+		return CallID{}, &Error{Kind: ErrorKind_INVALID, Op: "read call id", Subject: s, Reason: "not a valid call ID", Hint: "call IDs look like 0193a1b2-c3d4-7001-8f00-0123456789ab"}
 	}
 	return u, nil
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // errAbstains is the reason why a replica does not request votes.
-var errAbstains = errors.New("this replica is currently abstaining from elections")
+var errAbstains = errors.New("this replica is temporarily not taking part in Raft elections")
 
 // votesWith reports whether this replica and the one on node may vote for each other.
 func (p *peers) votesWith(node []byte) bool {

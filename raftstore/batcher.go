@@ -181,7 +181,7 @@ func (b *batcher) finish(future raft.ApplyFuture, batch []*proposal, skip int) e
 			err = r
 		}
 		if err == nil && len(results) != len(batch) {
-			err = errors.New("log entry was applied but returned no results")
+			err = errors.New("internal error: log entry was applied but returned no results")
 		}
 	}
 	for i, p := range batch {

@@ -36,6 +36,6 @@ func endOf(r *raft.AppendEntriesRequest) uint64 {
 // uncommitted entries, and it cannot detect that.
 func assertCommitBound(r *raft.AppendEntriesRequest) {
 	if end := endOf(r); r.LeaderCommitIndex > end {
-		panic(fmt.Sprintf("append request ends at entry %d but has commit index %d", end, r.LeaderCommitIndex))
+		panic(fmt.Sprintf("invalid Raft append request: it ends at entry %d but has commit index %d", end, r.LeaderCommitIndex))
 	}
 }

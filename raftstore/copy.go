@@ -40,7 +40,7 @@ func (c *Copy) Write(to io.Writer) error {
 		err = readable(func() error { return writeStream(to, h, c.view) })
 	}
 	if err != nil {
-		return fmt.Errorf("copy the state of %s: %w", c.group.Name(), err)
+		return fmt.Errorf("cannot copy the state of %s: %w", c.group.Name(), err)
 	}
 	return nil
 }
@@ -80,10 +80,10 @@ func readEntries(log *guard, after, to uint64, take func(*raft.Log) error) error
 		var l raft.Log
 		err := log.read(i, &l)
 		if errors.Is(err, raft.ErrLogNotFound) {
-			return fmt.Errorf("read entry %d: %w", i, ErrCut)
+			return fmt.Errorf("cannot read entry %d: %w", i, ErrCut)
 		}
 		if err != nil {
-			return fmt.Errorf("read entry %d: %w", i, err)
+			return fmt.Errorf("cannot read entry %d: %w", i, err)
 		}
 		if l.Type != raft.LogCommand {
 			continue

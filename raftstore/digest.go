@@ -80,7 +80,7 @@ func (g *Group) Differs(index, others uint64) {
 	if !known || own == others || g.stopped() {
 		return
 	}
-	err := fmt.Errorf("digest at entry %d is %016x, but the majority has %016x: %w", index, own, others, ErrDiverged)
+	err := fmt.Errorf("state checksum mismatch at log entry %d: this replica has %016x, but the majority has %016x: %w", index, own, others, ErrDiverged)
 	if e := g.guard.stable.Set(divergedKey, binary.BigEndian.AppendUint64(nil, index)); e != nil {
 		err = errors.Join(err, e)
 	}
@@ -94,10 +94,10 @@ func checkDiverged(stable values) error {
 	case isNotFound(err):
 		return nil
 	case err != nil:
-		return fmt.Errorf("read divergence marker: %w", err)
+		return fmt.Errorf("cannot check whether this replica has diverged before: %w", err)
 	}
 	if len(b) != 8 {
-		return fmt.Errorf("read divergence marker: %w", ErrCorrupt)
+		return fmt.Errorf("cannot check whether this replica has diverged before: %w", ErrCorrupt)
 	}
-	return fmt.Errorf("an earlier run detected a mismatch at log entry %d: %w", binary.BigEndian.Uint64(b), ErrDiverged)
+	return fmt.Errorf("a state mismatch at log entry %d was detected before the node restarted: %w", binary.BigEndian.Uint64(b), ErrDiverged)
 }

@@ -101,7 +101,7 @@ func (a *applier) entry(l *raft.Log) ([]messages.Result, error) {
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("apply entry %d of %s: %w", l.Index, a.group.Name(), err)
+		err = fmt.Errorf("cannot apply entry %d of %s: %w", l.Index, a.group.Name(), err)
 		a.fail(err)
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func (f flushed) Persist(to raft.SnapshotSink) error {
 		return err
 	}
 	if err := f.of.kv.Flush(); err != nil {
-		err = fmt.Errorf("flush the state of %s: %w", f.of.group.Name(), err)
+		err = fmt.Errorf("cannot flush the state of %s: %w", f.of.group.Name(), err)
 		f.of.fail(err)
 		return err
 	}
@@ -198,7 +198,7 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	defer a.state.changing.Unlock()
 	r, err := a.snapshots.install(from, a.at().incarnation)
 	if err != nil {
-		err = fmt.Errorf("install a snapshot of %s: %w", a.group.Name(), err)
+		err = fmt.Errorf("cannot install a snapshot of %s: %w", a.group.Name(), err)
 		a.fail(err) // the state may be half gone
 		return err
 	}

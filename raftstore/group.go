@@ -228,7 +228,7 @@ func (g *Group) supervise() {
 		select {
 		case <-g.anew:
 			if err := g.startAnew(); err != nil {
-				g.fail(fmt.Errorf("restart raft: %w", err))
+				g.fail(fmt.Errorf("cannot restart raft: %w", err))
 			}
 		case <-g.failed:
 			ctx, cancel := context.WithTimeout(context.Background(), handover)

@@ -42,7 +42,7 @@ func (s *Store) list(suffix string) ([]Replica, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list replicas: %w", err)
+		return nil, fmt.Errorf("cannot list replicas: %w", err)
 	}
 	var out []Replica
 	for _, e := range entries {
@@ -71,10 +71,10 @@ func (s *Store) RemoveGroup(ctx context.Context, id messages.GroupID, incarnatio
 	r := Replica{id, incarnation}
 	dir := filepath.Join(s.groupsDir(), r.name())
 	if err := os.Rename(dir, dir+removed); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("remove replica %s: %w", r.name(), err)
+		return fmt.Errorf("cannot remove replica %s: %w", r.name(), err)
 	}
 	if err := s.finishRemoval(r); err != nil {
-		return fmt.Errorf("remove replica %s: %w", r.name(), err)
+		return fmt.Errorf("cannot remove replica %s: %w", r.name(), err)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (s *Store) finishRemovals() error {
 	}
 	for _, r := range half {
 		if err := s.finishRemoval(r); err != nil {
-			return fmt.Errorf("finish removing replica %s: %w", r.name(), err)
+			return fmt.Errorf("cannot finish removing replica %s: %w", r.name(), err)
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ func openMark(stable values) (*highWater, error) {
 	h := &highWater{stable: stable, dirty: make(chan struct{}, 1), stop: make(chan struct{})}
 	b, err := stable.Get(markKey)
 	if err != nil && !isNotFound(err) {
-		return nil, fmt.Errorf("read high-water mark: %w", err)
+		return nil, fmt.Errorf("cannot read the log's highest recorded index: %w", err)
 	}
 	if len(b) == 8 {
 		h.value = binary.BigEndian.Uint64(b)
@@ -121,7 +121,7 @@ func (h *highWater) raise() error {
 // write stores the mark; mu is held.
 func (h *highWater) write(to uint64) error {
 	if err := h.stable.Set(markKey, binary.BigEndian.AppendUint64(nil, to)); err != nil {
-		return fmt.Errorf("write high-water mark %d: %w", to, err)
+		return fmt.Errorf("cannot record the log's highest index %d: %w", to, err)
 	}
 	h.value = to
 	h.kept.Store(to)

@@ -40,11 +40,11 @@ func readMarker(stable values) (marker, error) {
 		return marker{}, nil
 	}
 	if err != nil {
-		return marker{}, fmt.Errorf("read snapshot marker: %w", err)
+		return marker{}, fmt.Errorf("cannot read snapshot marker: %w", err)
 	}
 	const fixed = 1 + identitySize + 4*8
 	if len(b) < fixed || b[0] != markerFormat {
-		return marker{}, fmt.Errorf("read snapshot marker: %w", ErrCorrupt)
+		return marker{}, fmt.Errorf("cannot read snapshot marker: %w", ErrCorrupt)
 	}
 	n := func(i int) uint64 { return binary.BigEndian.Uint64(b[1+identitySize+8*i:]) }
 	config, err := decodeMembers(b[fixed:])

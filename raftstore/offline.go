@@ -27,7 +27,7 @@ func (s *Store) Install(id messages.GroupID, incarnation uint64, m Machine, from
 	}
 	at, err := o.group.snapshots.install(from, incarnation)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("install the state of %s: %w", id.Name(), err), o.Close())
+		return nil, errors.Join(fmt.Errorf("cannot install the state of %s: %w", id.Name(), err), o.Close())
 	}
 	o.group.applier.advance(at)
 	return o, nil
@@ -135,7 +135,7 @@ func (o *Offline) Apply(e Entry) error {
 		return err
 	}
 	if digest := o.group.applier.at().digest; e.Digested && digest != e.Digest {
-		return fmt.Errorf("entry %d of %s produces digest %016x, but the replicas recorded %016x: %w", e.Index, o.group.id.Name(), digest, e.Digest, ErrDiverged)
+		return fmt.Errorf("state checksum mismatch: replaying entry %d of %s produces %016x, but the replicas recorded %016x: %w", e.Index, o.group.id.Name(), digest, e.Digest, ErrDiverged)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (o *Offline) Change(ahead uint64, now time.Time, change func(tx kv.Tx, inde
 	err := readable(func() error { return change(g.state.begin(at.applied), at.applied, at.time) })
 	if err != nil {
 		g.fail(err) // partial changes must not be written
-		return fmt.Errorf("change the state of %s: %w", g.id.Name(), err)
+		return fmt.Errorf("cannot change the state of %s: %w", g.id.Name(), err)
 	}
 	at.digest = digest(at.digest, at.applied, g.state.changed)
 	g.state.commit(at, nil, 0)

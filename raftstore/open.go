@@ -149,7 +149,7 @@ func (g *Group) readState() (record, error) {
 		return record{incarnation: g.incarnation}, nil
 	}
 	if at.incarnation != g.incarnation {
-		return record{}, messages.Errorf(messages.Conflict, "open replica", g.subject(), "stored state belongs to a different incarnation (%d) of this replica", at.incarnation)
+		return record{}, messages.Errorf(messages.Conflict, "open replica", g.subject(), "the stored state belongs to a different instance of this replica (incarnation %d)", at.incarnation)
 	}
 	return at, nil
 }

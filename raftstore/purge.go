@@ -21,7 +21,7 @@ func (g *Group) Purged() (bool, error) {
 // again after an error or a crash.
 func (g *Group) Purge(ctx context.Context) error {
 	if err := g.purge(ctx); err != nil {
-		return fmt.Errorf("purge the replica of %s: %w", g.id.Name(), err)
+		return fmt.Errorf("cannot purge the replica of %s: %w", g.id.Name(), err)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (g *guard) rewrite() error {
 		return *broken
 	}
 	if err := log.Rewrite(); err != nil {
-		return g.breaks(fmt.Errorf("rewrite log: %w", err))
+		return g.breaks(fmt.Errorf("cannot rewrite log: %w", err))
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func (s *Store) Reclaim(ctx context.Context) error {
 	var errs []error
 	for _, g := range open {
 		if err := g.shrink(min(s.config.TrailingBytes, int64(s.config.ReserveBytes/8))); err != nil && !g.stopped() {
-			errs = append(errs, fmt.Errorf("shrink the replica of %s: %w", g.id.Name(), err))
+			errs = append(errs, fmt.Errorf("cannot shrink the replica of %s: %w", g.id.Name(), err))
 		}
 	}
 	if store, ok := s.parts.KV.(Reclaimer); ok && s.parts.Free != nil {

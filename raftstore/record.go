@@ -70,7 +70,7 @@ func readRecord(view kv.View, g messages.GroupID) (r record, found bool, err err
 		return record{}, false, nil
 	}
 	if len(b) != 42 || b[0] != recordFormat {
-		return record{}, false, fmt.Errorf("read the state of %s: %w", g.Name(), ErrCorrupt)
+		return record{}, false, fmt.Errorf("cannot read the state of %s: %w", g.Name(), ErrCorrupt)
 	}
 	n := func(i int) uint64 { return binary.BigEndian.Uint64(b[i:]) }
 	return record{n(2), n(10), n(18), int64(n(26)), n(34), b[1] == 1}, true, nil
@@ -92,7 +92,7 @@ func writeMembers(g messages.GroupID, members []byte) kv.Write {
 // readMembers gives the configuration that membersAt has encoded.
 func readMembers(b []byte) (uint64, raft.Configuration, error) {
 	if len(b) < 8 {
-		return 0, raft.Configuration{}, fmt.Errorf("read members: %w", ErrCorrupt)
+		return 0, raft.Configuration{}, fmt.Errorf("cannot read the Raft membership: %w", ErrCorrupt)
 	}
 	c, err := decodeMembers(b[8:])
 	return binary.BigEndian.Uint64(b), c, err
@@ -102,7 +102,7 @@ func readMembers(b []byte) (uint64, raft.Configuration, error) {
 func decodeMembers(b []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("read members: %v: %w", p, ErrCorrupt)
+			err = fmt.Errorf("cannot read the Raft membership: %v: %w", p, ErrCorrupt)
 		}
 	}()
 	return raft.DecodeConfiguration(b), nil

@@ -72,7 +72,7 @@ func (g *Group) startRaft() (err error) {
 	trans := newTransport(r.layer, g.store.config, config.Logger, g.id, g.peers, g.beats, g.store.pulse, g.answerPoll)
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("start raft: %v", p)
+			err = fmt.Errorf("cannot start raft: %v", p)
 		}
 		if err == nil {
 			return
@@ -86,7 +86,7 @@ func (g *Group) startRaft() (err error) {
 		trans.Close()
 	}()
 	if r.raft, err = raft.NewRaft(config, g.applier, g.guard, g.guard.stable, g.snapshots, trans); err != nil {
-		return fmt.Errorf("start raft: %w", err)
+		return fmt.Errorf("cannot start raft: %w", err)
 	}
 	g.raft.Store(r.raft)
 	g.transport.Store(trans)

@@ -58,11 +58,11 @@ func (k *sink) Close() error {
 		return nil
 	}
 	if k.f == nil {
-		return fmt.Errorf("receive snapshot %d: snapshot is empty", k.m.index)
+		return fmt.Errorf("cannot receive snapshot %d: snapshot is empty", k.m.index)
 	}
 	if err := k.keep(); err != nil {
 		k.Cancel()
-		return fmt.Errorf("receive snapshot %d: %w", k.m.index, err)
+		return fmt.Errorf("cannot receive snapshot %d: %w", k.m.index, err)
 	}
 	last, err := k.of.guard.LastIndex()
 	if err != nil {

@@ -87,7 +87,7 @@ func (s *snapshots) openReceived() (*raft.SnapshotMeta, io.ReadCloser, error) {
 func (s *snapshots) openStream() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	view := s.state.view()
 	if view == nil {
-		return nil, nil, fmt.Errorf("snapshot of %s: replica has no state", s.group.Name())
+		return nil, nil, fmt.Errorf("cannot snapshot %s: replica has no state", s.group.Name())
 	}
 	h, size, err := measure(view)
 	if err == nil {

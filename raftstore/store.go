@@ -46,7 +46,7 @@ const identitySize = 16
 func Open(c Config, p Parts) (*Store, error) {
 	c = c.withDefaults()
 	if c.Dir == "" || c.Node == "" || p.KV == nil || p.Logs == nil || p.Now == nil {
-		return nil, errors.New("open store: directory, node, key-value store, logs and clock are required")
+		return nil, errors.New("cannot open store: directory, node, key-value store, logs and clock are required")
 	}
 	if p.Logger == nil {
 		p.Logger = slog.New(slog.DiscardHandler)
@@ -59,10 +59,10 @@ func Open(c Config, p Parts) (*Store, error) {
 	}
 	s := &Store{config: c, parts: p, clock: newClock(p.Now), cache: newLogCache(c.CacheBytes), open: make(map[messages.GroupID]*Group)}
 	if err := s.identify(); err != nil {
-		return nil, fmt.Errorf("open store %s: %w", c.Dir, err)
+		return nil, fmt.Errorf("cannot open store %s: %w", c.Dir, err)
 	}
 	if err := s.finishRemovals(); err != nil {
-		return nil, fmt.Errorf("open store %s: %w", c.Dir, err)
+		return nil, fmt.Errorf("cannot open store %s: %w", c.Dir, err)
 	}
 	s.pulse = startPulse(p.Pulse, c.RPC, s.inbox)
 	s.pulse.tells(s.failOver)
@@ -92,7 +92,7 @@ func (s *Store) identify() error {
 	}
 	if s.identity != nil {
 		if len(s.identity) != identitySize {
-			return fmt.Errorf("read the ID of the key-value store: %w", ErrCorrupt)
+			return fmt.Errorf("cannot read the ID of the key-value store: %w", ErrCorrupt)
 		}
 		return nil
 	}
@@ -123,7 +123,7 @@ func (s *Store) OpenGroup(c GroupConfig) (*Group, error) {
 		if errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrLostState) {
 			err = fmt.Errorf("%w: %w", ErrLostState, err)
 		}
-		return nil, fmt.Errorf("open replica %s of %s: %w", serverID(s.config.Node, c.Incarnation), c.ID.Name(), err)
+		return nil, fmt.Errorf("cannot open replica %s of %s: %w", serverID(s.config.Node, c.Incarnation), c.ID.Name(), err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -179,7 +179,7 @@ func (s *Store) Close(ctx context.Context) error {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("close store %s: flush failed (unflushed changes remain in the logs): %w", s.config.Dir, ctx.Err())
+		return fmt.Errorf("cannot close store %s: flush failed (unflushed changes remain in the logs): %w", s.config.Dir, ctx.Err())
 	}
 }
 

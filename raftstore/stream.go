@@ -94,7 +94,7 @@ func openStream(r io.Reader) (*streamReader, error) {
 		return nil, err
 	}
 	if !bytes.HasPrefix(fixed, []byte(streamMagic)) {
-		return nil, fmt.Errorf("read snapshot: unsupported format version: %w", ErrCorrupt)
+		return nil, fmt.Errorf("cannot read snapshot: unsupported format version: %w", ErrCorrupt)
 	}
 	n := func(i int) uint64 { return binary.BigEndian.Uint64(fixed[len(streamMagic)+8*i:]) }
 	s.head = head{record: record{applied: n(0), term: n(1), time: int64(n(2)), digest: n(3)}, configIndex: n(4)}
@@ -108,7 +108,7 @@ func openStream(r io.Reader) (*streamReader, error) {
 
 func (s *streamReader) take(n int) ([]byte, error) {
 	if n < 0 || n > maxStreamed {
-		return nil, fmt.Errorf("read snapshot: invalid chunk size of %d bytes: %w", n, ErrCorrupt)
+		return nil, fmt.Errorf("cannot read snapshot: invalid chunk size of %d bytes: %w", n, ErrCorrupt)
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(s.in, b); err != nil {
@@ -120,9 +120,9 @@ func (s *streamReader) take(n int) ([]byte, error) {
 
 func (s *streamReader) short(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("read snapshot: unexpected end of data: %w", ErrCorrupt)
+		return fmt.Errorf("cannot read snapshot: unexpected end of data: %w", ErrCorrupt)
 	}
-	return fmt.Errorf("read snapshot: %w", err)
+	return fmt.Errorf("cannot read snapshot: %w", err)
 }
 
 // ReadByte lets binary.ReadUvarint read through the checksum.
@@ -148,7 +148,7 @@ func (s *streamReader) next() (key, value []byte, ok bool, err error) {
 		return nil, nil, false, s.short(err)
 	}
 	if n > maxStreamed || m > maxStreamed {
-		return nil, nil, false, fmt.Errorf("read snapshot: invalid key and value sizes of %d and %d bytes: %w", n, m, ErrCorrupt)
+		return nil, nil, false, fmt.Errorf("cannot read snapshot: invalid key and value sizes of %d and %d bytes: %w", n, m, ErrCorrupt)
 	}
 	if key, err = s.take(int(n - 1)); err != nil {
 		return nil, nil, false, err
@@ -164,10 +164,10 @@ func (s *streamReader) end() error {
 		return s.short(err)
 	}
 	if !bytes.Equal(got, want) {
-		return fmt.Errorf("read snapshot: checksum mismatch: %w", ErrCorrupt)
+		return fmt.Errorf("cannot read snapshot: checksum mismatch: %w", ErrCorrupt)
 	}
 	if _, err := s.in.ReadByte(); err != io.EOF {
-		return fmt.Errorf("read snapshot: unexpected data after the end: %w", ErrCorrupt)
+		return fmt.Errorf("cannot read snapshot: unexpected data after the end: %w", ErrCorrupt)
 	}
 	return nil
 }

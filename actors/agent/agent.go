@@ -84,7 +84,7 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	a.outcomes.serverResolves, a.outcomes.blobs = s.Node.IsWorker(), config.Blobs
 	pid, err := s.Spawn(actors.AgentName, func() actor.Actor { return &agent{Agent: a} }, actor.WithSupervisor(s.RootStrategy))
 	if err != nil {
-		return nil, fmt.Errorf("start agent: %w", err)
+		return nil, fmt.Errorf("cannot start agent: %w", err)
 	}
 	a.pid = pid
 	a.dead = s.Actors.EventStream.Subscribe(a.deadLetter)

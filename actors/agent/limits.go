@@ -35,7 +35,7 @@ func (j *job) memoryHint(l *workerStats) string {
 	if l == nil || j.limits.memory == 0 || j.limits.allowed(l.base) == j.limits.memory {
 		return ""
 	}
-	return fmt.Sprintf("a worker uses %d MiB before its first call, and --memory allows %d: flowcli update processor %s --memory %dMiB",
+	return fmt.Sprintf("a worker uses %d MiB before its first call, but --memory allows only %d MiB; to raise the limit, run: flowcli update processor %s --memory %dMiB",
 		l.base>>20, j.limits.memory>>20, j.name, 2*(l.base>>20))
 }
 

@@ -44,7 +44,7 @@ func try(ctx context.Context, workers Workers, env messages.Environment) (*prest
 		e.drop()
 	}
 	if limited.Err() != nil {
-		return nil, messages.Errorf(messages.Deadline, "start a worker of module", env.Module, "the module was not imported within %v", trialLimit)
+		return nil, messages.Errorf(messages.Deadline, "start a worker of module", env.Module, "importing the module timed out after %v", trialLimit)
 	}
 	return nil, messages.Errorf(messages.Invalid, "start a worker of module", env.Module, "%s", e.exit.why())
 }

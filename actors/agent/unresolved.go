@@ -73,7 +73,7 @@ func (a *Agent) ResolveOutcome(ctx context.Context, group messages.GroupID, c *m
 		}
 		text, err := a.values.Fetch(ctx, group, ref)
 		if errors.Is(err, messages.NotFound) {
-			return replace(messages.Outcome_RELEASED, &messages.Failure{Message: "a large value of the outcome expired before the outcome arrived"})
+			return replace(messages.Outcome_RELEASED, &messages.Failure{Message: "a large value in the call's result expired before the result could be saved"})
 		} else if err != nil {
 			return messages.Errorf(messages.Unavailable, "resolve outcome", "", "%v", err)
 		}
@@ -84,7 +84,7 @@ func (a *Agent) ResolveOutcome(ctx context.Context, group messages.GroupID, c *m
 		if len(*place) == 0 {
 			*place = nil
 		} else if !messages.IsJSON(*place) {
-			return replace(messages.Outcome_BAD_RESULT, &messages.Failure{Type: messages.FailureBadResult, Message: "a workflow, its input or an argument of a submitted call is not JSON"})
+			return replace(messages.Outcome_BAD_RESULT, &messages.Failure{Type: messages.FailureBadResult, Message: "the function submitted a workflow or a call that contains invalid JSON"})
 		}
 	}
 	err := a.outcomes.to(group).resolve(&outcome{ctx: ctx, complete: c, processor: processor, commit: commit})

@@ -154,7 +154,7 @@ func (h *workerHandle) addOutstanding(works int) int {
 
 func (h *workerHandle) Send(some ...Work) error {
 	if h.addOutstanding(len(some)) == 0 {
-		return errors.New("cannot send the call: the worker process now belongs to another slot")
+		return errors.New("cannot send the call: the worker process was reassigned")
 	}
 	return h.worker.Send(some...)
 }

@@ -87,7 +87,7 @@ func (p *Partition) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest)
 	const op = "wait for calls of batch"
 	first, g := messages.CallIDFrom(q.First), newGathering(q)
 	if g.left == 0 {
-		return nil, messages.Errorf(messages.Invalid, op, first.String(), "nothing is left to wait for: the client has already received all results of the batch")
+		return nil, messages.Errorf(messages.Invalid, op, first.String(), "all results of this batch have already been received")
 	}
 	found, err := p.waiters.registerSome(op, g)
 	if err != nil {

@@ -32,7 +32,7 @@ func Path(getenv func(string) string) (string, error) {
 	if home := getenv("HOME"); home != "" {
 		return filepath.Join(home, ".config", "elasticflow", "credentials"), nil
 	}
-	return "", errors.New("locate the credentials file: neither XDG_CONFIG_HOME nor HOME is set")
+	return "", errors.New("cannot locate the credentials file: neither XDG_CONFIG_HOME nor HOME is set")
 }
 
 // Find returns the credentials for the given nodes. It checks FLOW_TOKEN, FLOW_TOKEN_FILE and the
@@ -43,7 +43,7 @@ func Find(getenv func(string) string, addresses []string) (l Login, found bool, 
 	} else if file := getenv("FLOW_TOKEN_FILE"); file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			return l, false, fmt.Errorf("read the token from FLOW_TOKEN_FILE: %w", err)
+			return l, false, fmt.Errorf("cannot read the token from FLOW_TOKEN_FILE: %w", err)
 		}
 		l.Token, l.From = strings.TrimSpace(string(text)), "FLOW_TOKEN_FILE ("+file+")"
 	}
@@ -104,7 +104,7 @@ func read(getenv func(string) string) (logins []Login, err error) {
 		err = json.Unmarshal(text, &logins)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the credentials in %s: %w", path, err)
+		return nil, fmt.Errorf("cannot read the credentials in %s: %w", path, err)
 	}
 	return logins, nil
 }
@@ -146,11 +146,11 @@ func change(getenv func(string) string, addresses []string, fresh *Login) error 
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("save credentials: %w", err)
+		return fmt.Errorf("cannot save credentials: %w", err)
 	}
 	next := path + ".new"
 	if err := os.WriteFile(next, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("save credentials: %w", err)
+		return fmt.Errorf("cannot save credentials: %w", err)
 	}
 	return os.Rename(next, path)
 }

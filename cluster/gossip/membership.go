@@ -110,7 +110,7 @@ func New(config Config) (*Membership, error) {
 	ip, port, err := config.Transport.FinalAdvertiseAddr(c.AdvertiseAddr, c.AdvertisePort)
 	if err != nil {
 		config.Transport.Shutdown()
-		return nil, fmt.Errorf("find the gossip address to advertise: %w", err)
+		return nil, fmt.Errorf("cannot find the gossip address to advertise: %w", err)
 	}
 	node := proto.CloneOf(config.Node)
 	node.GossipAddress = net.JoinHostPort(ip.String(), strconv.Itoa(port))
@@ -121,7 +121,7 @@ func New(config Config) (*Membership, error) {
 	m := &Membership{config: config, table: t, changes: t.subscribe(), sought: make(chan struct{}, 1)}
 	if m.list, err = memberlist.Create(c); err != nil {
 		config.Transport.Shutdown()
-		return nil, fmt.Errorf("start gossip: %w", err)
+		return nil, fmt.Errorf("cannot start gossip: %w", err)
 	}
 	m.keys = c.Keyring
 	ctx, cancel := context.WithCancel(context.Background())

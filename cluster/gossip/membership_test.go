@@ -159,11 +159,11 @@ func TestOtherNetworksAreRefusedBothWays(t *testing.T) {
 	logged := func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) }
 	a, b := start(t, "a", 1, "red", logged), start(t, "b", 1, "blue")
 	err := b.Join(t.Context(), a.Address())
-	if !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "belongs to network red, but this is network blue") {
+	if !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "belongs to network red, but this node belongs to network blue") {
 		t.Errorf("joining another network: %v", err)
 	}
 	err = a.Join(t.Context(), b.Address())
-	if !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "belongs to network blue, but this is network red") {
+	if !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "belongs to network blue, but this node belongs to network red") {
 		t.Errorf("joining another network: %v", err)
 	}
 	for _, m := range []*Membership{a, b} {

@@ -64,7 +64,7 @@ func (t *table) check(n *memberlist.Node, network string) error {
 		return nil
 	}
 	refusal := messages.Errorf(messages.Denied, "join node", g.GetNode().GetName()+" at "+n.Address(),
-		"that node belongs to network %s, but this is network %s", other, network).
+		"cannot join a different network: the other node belongs to network %s, but this node belongs to network %s", other, network).
 		WithHint("a node cannot change networks; join a different address, or start with an empty data directory")
 	t.refusal = refusal
 	if !t.refused[n.Name] {

@@ -173,7 +173,7 @@ func decode(meta []byte) (*messages.Gossip, error) {
 		return nil, err
 	}
 	if g.GetNode().GetId() == "" {
-		return nil, messages.Errorf(messages.Invalid, "read gossip", "", "a member's metadata has no node ID")
+		return nil, messages.Errorf(messages.Invalid, "read gossip", "", "invalid gossip metadata: the node ID is missing")
 	}
 	return g, nil
 }

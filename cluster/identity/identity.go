@@ -132,7 +132,7 @@ func (d *Directory) SetNetwork(id string) error {
 		return nil
 	}
 	if i.Network != "" {
-		return messages.Errorf(messages.Denied, "join network", id, "the node belongs to network %s", i.Network).WithHint("start the node with an empty data directory")
+		return messages.Errorf(messages.Denied, "join network", id, "the node already belongs to network %s", i.Network).WithHint("start the node with an empty data directory")
 	}
 	i.Network = id
 	return d.write(i)

@@ -59,7 +59,7 @@ func (t *Transport) dial(ctx context.Context, to messages.NodeID, u use, group m
 	}
 	address, ok := t.config.Resolve(to)
 	if !ok {
-		return nil, messages.Errorf(messages.Unavailable, op, string(to), "no live member of the network has this ID")
+		return nil, messages.Errorf(messages.Unavailable, op, string(to), "no running node in the network has this ID")
 	}
 	subject := fmt.Sprintf("%s at %s", to, address)
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
@@ -77,7 +77,7 @@ func (t *Transport) dial(ctx context.Context, to messages.NodeID, u use, group m
 		worker = workerOf(raw, to)
 		if u != useMessages || t.admitWorker(worker) != nil {
 			_ = raw.Close()
-			return nil, messages.Errorf(messages.Denied, op, subject, "this node is not allowed to open this type of connection to the worker node")
+			return nil, messages.Errorf(messages.Denied, op, subject, "permission denied: this node cannot open this type of connection to a worker node")
 		}
 	}
 	h := hello{use: u, group: group, network: network, from: t.config.Node, to: to}

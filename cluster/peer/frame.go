@@ -65,7 +65,7 @@ func readHead(r *bufio.Reader) (frame, int, error) {
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if size < headSize || size > headSize+MaxBody {
-		return frame{}, 0, fmt.Errorf("read frame: invalid length of %d bytes", size)
+		return frame{}, 0, fmt.Errorf("cannot read frame: invalid length of %d bytes", size)
 	}
 	f := frame{
 		form: form(head[4]),

@@ -94,14 +94,14 @@ func readHello(r io.Reader) (h hello, err error) {
 		return h, err
 	}
 	if string(head[:4]) != magic {
-		return h, fmt.Errorf("read handshake: missing prefix %q", magic)
+		return h, fmt.Errorf("cannot read handshake: missing prefix %q", magic)
 	}
 	if head[4] != version {
 		return h, errVersion(head[4])
 	}
 	h.use, h.group = use(head[5]), messages.GroupID(binary.BigEndian.Uint32(head[6:]))
 	if h.use < useRaft || h.use > useStream {
-		return h, fmt.Errorf("read handshake: unknown connection type %d", h.use)
+		return h, fmt.Errorf("cannot read handshake: unknown connection type %d", h.use)
 	}
 	texts := make([]string, 3)
 	for i := range texts {
@@ -138,7 +138,7 @@ func judge(h hello, self messages.NodeID, network string, gone, open bool) (verd
 	case gone:
 		return removed, fmt.Sprintf("node %s was removed from network %s on purpose", h.from, network)
 	case h.to != self:
-		return notMe, fmt.Sprintf("node %s listens here, not %s", self, h.to)
+		return notMe, fmt.Sprintf("reached the wrong node: the address belongs to node %s, not %s", self, h.to)
 	case h.use == useRaft && !open:
 		return noReplica, fmt.Sprintf("node %s has no replica of %s", self, h.group.Name())
 	}

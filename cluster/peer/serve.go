@@ -81,7 +81,7 @@ func (s *served) admit(f frame) bool {
 		return true
 	default:
 	}
-	busy := messages.Errorf(messages.Unavailable, "ask node", string(s.t.config.Node), "the node is already handling %d requests", cap(s.requests))
+	busy := messages.Errorf(messages.Unavailable, "ask node", string(s.t.config.Node), "the node is overloaded: it is already handling %d requests", cap(s.requests))
 	busy.RetryAfter = overloaded
 	if s.frames.put(frame{form: formError, kind: f.kind, id: f.id, body: encodeError(busy)}) != nil {
 		s.c.Close() // it asks without end and reads nothing

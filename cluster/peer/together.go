@@ -109,7 +109,7 @@ func (s *served) beginTogether(ctx context.Context, h Together, all []frame) {
 // yet, not the node.
 func (s *served) answerTogether(ctx context.Context, h Together, kind Kind, a *Asked) {
 	defer func() {
-		err := error(messages.Errorf(messages.Unavailable, "ask node", string(s.t.config.Node), "the handler returned no response"))
+		err := error(messages.Errorf(messages.Unavailable, "ask node", string(s.t.config.Node), "internal error: the request handler returned no response"))
 		if p := recover(); p != nil {
 			err = s.t.panicked(kind, s.c.node, p, debug.Stack())
 		}

@@ -77,7 +77,7 @@ func (t *Transport) admitWorker(w Worker) error {
 func (t *Transport) judgeRole(raw net.Conn, h hello) error {
 	if !h.from.IsWorker() {
 		if h.use == useStream {
-			return fmt.Errorf("only worker nodes can open stream %d", h.group)
+			return fmt.Errorf("permission denied: only worker nodes can open stream %d", h.group)
 		}
 		return nil
 	}
@@ -114,7 +114,7 @@ func (t *Transport) maySend(to messages.NodeID, kind Kind) error {
 	if rules := t.workers.Load(); rules != nil && slices.Contains(rules.Outgoing, kind) {
 		return nil
 	}
-	return unsent{messages.Errorf(messages.Denied, "send to node", string(to), "messages of kind %d are never sent to worker nodes", kind)}
+	return unsent{messages.Errorf(messages.Denied, "send to node", string(to), "cannot send a message of kind %d to a worker node", kind)}
 }
 
 // SweepWorkers closes the connections of worker nodes that are not admitted any more. It also frees

@@ -52,7 +52,7 @@ func (s *Secret) Authority(now func() time.Time) (*Authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("create the network's certificate authority: %w", err)
+		return nil, fmt.Errorf("cannot create the network's certificate authority: %w", err)
 	}
 	a := &Authority{secret: s, key: key, pool: x509.NewCertPool(), now: now, workers: sync.OnceValues(s.workerSigner)}
 	if a.certificate, err = x509.ParseCertificate(der); err != nil {
@@ -94,7 +94,7 @@ func (a *Authority) issue(node messages.NodeID, names []string) (*tls.Certificat
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, &key.PublicKey, a.key)
 	if err != nil {
-		return nil, fmt.Errorf("create the node's certificate: %w", err)
+		return nil, fmt.Errorf("cannot create the node's certificate: %w", err)
 	}
 	return &tls.Certificate{Certificate: [][]byte{der, a.certificate.Raw}, PrivateKey: key}, nil
 }

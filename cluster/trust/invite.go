@@ -114,7 +114,7 @@ func (i Invite) Join(ctx context.Context) (*Secret, error) {
 		}
 		failed = append(failed, fmt.Errorf("%s: %w", address, err))
 	}
-	return nil, fmt.Errorf("join with the invitation: %w", errors.Join(failed...))
+	return nil, fmt.Errorf("cannot join with the invitation: %w", errors.Join(failed...))
 }
 
 // client returns an HTTP client that connects only to nodes of the invitation's network.
@@ -125,7 +125,7 @@ func (i Invite) client() *http.Client {
 // verifyPeer returns an error unless the invitation's authority signed the peer's certificate.
 func (i Invite) verifyPeer(c tls.ConnectionState) error {
 	if len(c.PeerCertificates) < 2 || !bytes.Equal(fingerprint(c.PeerCertificates[1]), i.authority) {
-		return errors.New("the server is not a node of the invitation's network")
+		return errors.New("the server does not belong to the network that issued the invitation")
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(c.PeerCertificates[1])

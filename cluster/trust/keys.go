@@ -78,7 +78,7 @@ func parseKeys(text string) (keys [][]byte, err error) {
 	for line := range strings.Lines(text) {
 		key, err := hex.DecodeString(strings.TrimSpace(line))
 		if err != nil || len(key) != keyBytes {
-			return nil, fmt.Errorf("each line must be a key of %d bytes in hexadecimal", keyBytes)
+			return nil, fmt.Errorf("invalid key file: each line must be a key of %d bytes in hexadecimal", keyBytes)
 		}
 		keys = append(keys, key)
 	}
@@ -135,7 +135,7 @@ func (k *Keys) text() string {
 func (k *Keys) Take(text string) error {
 	keys, err := parseKeys(text)
 	if err != nil {
-		return fmt.Errorf("import encryption keys for secrets: %w", err)
+		return fmt.Errorf("cannot import encryption keys for secrets: %w", err)
 	}
 	return k.store(keys...)
 }
@@ -199,7 +199,7 @@ func (k *Keys) Seal(purpose string, value []byte) ([]byte, error) {
 }
 
 // ErrNoKey means that this node lacks the key that a value was encrypted with.
-var ErrNoKey = errors.New("the key that encrypted this value is missing")
+var ErrNoKey = errors.New("cannot decrypt the value: its encryption key is missing")
 
 // Open decrypts a value that was encrypted for the given purpose.
 func (k *Keys) Open(purpose string, sealed []byte) ([]byte, error) {

@@ -41,7 +41,7 @@ func NewSecret() *Secret {
 // FromBytes returns the secret with the given bytes, as received from a member.
 func FromBytes(b []byte) (*Secret, error) {
 	if len(b) != secretBytes {
-		return nil, messages.Errorf(messages.Invalid, "read the network's secret", "", "the secret has %d bytes, but must have %d", len(b), secretBytes)
+		return nil, messages.Errorf(messages.Invalid, "read the network's secret", "", "invalid secret length: %d bytes (must be %d)", len(b), secretBytes)
 	}
 	return &Secret{bytes.Clone(b)}, nil
 }
@@ -53,11 +53,11 @@ func (s *Secret) Bytes() []byte { return bytes.Clone(s.bytes) }
 func ReadFile(path string) (*Secret, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the network's secret: %w", err)
+		return nil, fmt.Errorf("cannot read the network's secret: %w", err)
 	}
 	b, err := hex.DecodeString(string(bytes.TrimSpace(text)))
 	if err != nil || len(b) != secretBytes {
-		return nil, messages.Errorf(messages.Invalid, "read the network's secret", path, "the file must contain %d bytes in hexadecimal", secretBytes).
+		return nil, messages.Errorf(messages.Invalid, "read the network's secret", path, "invalid secret file: it must contain %d bytes in hexadecimal", secretBytes).
 			WithHint("create a secret with: head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \\n'")
 	}
 	return &Secret{b}, nil
@@ -67,11 +67,11 @@ func ReadFile(path string) (*Secret, error) {
 // file's secret instead.
 func (s *Secret) WriteNew(path string) (*Secret, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, fmt.Errorf("save the network's secret: %w", err)
+		return nil, fmt.Errorf("cannot save the network's secret: %w", err)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), ".secret-*") // 0600
 	if err != nil {
-		return nil, fmt.Errorf("save the network's secret: %w", err)
+		return nil, fmt.Errorf("cannot save the network's secret: %w", err)
 	}
 	defer os.Remove(file.Name())
 	_, err = file.WriteString(hex.EncodeToString(s.bytes) + "\n")
@@ -82,7 +82,7 @@ func (s *Secret) WriteNew(path string) (*Secret, error) {
 	case errors.Is(err, fs.ErrExist):
 		return ReadFile(path)
 	case err != nil:
-		return nil, fmt.Errorf("save the network's secret: %w", err)
+		return nil, fmt.Errorf("cannot save the network's secret: %w", err)
 	}
 	return s, nil
 }

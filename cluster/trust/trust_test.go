@@ -95,7 +95,7 @@ func TestInvites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := other.Join(t.Context()); err == nil || !strings.Contains(err.Error(), "not a node of the invitation's network") {
+	if _, err := other.Join(t.Context()); err == nil || !strings.Contains(err.Error(), "does not belong to the network that issued the invitation") {
 		t.Errorf("an invite of another network: %v", err)
 	}
 	if _, err := invites.Admit(now, now.Add(time.Hour).Unix(), []byte("guessed")); !errors.Is(err, messages.Denied) {

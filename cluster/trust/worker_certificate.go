@@ -29,7 +29,7 @@ type signer struct {
 func (s *Secret) workerSigner() (*signer, error) {
 	key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), s.derive("worker authority", 32))
 	if err != nil {
-		return nil, fmt.Errorf("derive the certificate authority for worker nodes: %w", err) // happens for one secret in 2^32
+		return nil, fmt.Errorf("cannot derive the certificate authority for worker nodes: %w", err) // happens for one secret in 2^32
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "flow worker nodes"},
@@ -38,7 +38,7 @@ func (s *Secret) workerSigner() (*signer, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("create the certificate authority for worker nodes: %w", err)
+		return nil, fmt.Errorf("cannot create the certificate authority for worker nodes: %w", err)
 	}
 	w := &signer{key: key, pool: x509.NewCertPool()}
 	if w.certificate, err = x509.ParseCertificate(der); err != nil {

@@ -41,14 +41,14 @@ func OpenWorkerIdentity(path string) (*WorkerIdentity, error) {
 		text, err = createWorkerKey(path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the worker node's key: %w", err)
+		return nil, fmt.Errorf("cannot open the worker node's key: %w", err)
 	}
 	w := new(WorkerIdentity)
 	if block, _ := pem.Decode(text); block != nil {
 		w.key, err = x509.ParseECPrivateKey(block.Bytes)
 	}
 	if err != nil || w.key == nil {
-		return nil, messages.Errorf(messages.Invalid, "read the worker node's key", path, "the file is damaged").WithHint("delete the data directory; a worker node stores nothing that it needs")
+		return nil, messages.Errorf(messages.Invalid, "read the worker node's key", path, "the file is damaged").WithHint("delete the data directory and start again; this is safe on a worker node")
 	}
 	w.public, err = x509.MarshalPKIXPublicKey(&w.key.PublicKey)
 	return w, err
@@ -78,7 +78,7 @@ func (w *WorkerIdentity) use(m *messages.WorkerJoinResponse) error {
 	for _, der := range m.Authorities {
 		authority, err := x509.ParseCertificate(der)
 		if err != nil {
-			return fmt.Errorf("read the network's certificate authority: %w", err)
+			return fmt.Errorf("cannot read the network's certificate authority: %w", err)
 		}
 		fresh.servers.AddCert(authority)
 	}

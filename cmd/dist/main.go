@@ -76,7 +76,7 @@ func (r release) write(dir string, selected []string) error {
 	for _, t := range targets {
 		name, data, err := r.build(t)
 		if err != nil {
-			return fmt.Errorf("build %s for %s/%s: %w", t.program, t.goos, t.goarch, err)
+			return fmt.Errorf("cannot build %s for %s/%s: %w", t.program, t.goos, t.goarch, err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
 			return err

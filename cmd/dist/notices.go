@@ -111,7 +111,7 @@ func (c component) licenseFiles() (paths []string, err error) {
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
-			return nil, fmt.Errorf("find the license of %s: %w", c.name, err)
+			return nil, fmt.Errorf("cannot find the license of %s: %w", c.name, err)
 		}
 		for _, entry := range entries {
 			if name := entry.Name(); !entry.IsDir() && licenseName.MatchString(name) && filepath.Ext(name) != ".go" {

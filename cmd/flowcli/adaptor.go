@@ -67,7 +67,7 @@ func (a *adaptor) start(ctx context.Context, out, errs io.Writer) error {
 	_, _ = stdin.Close(), taken.Close() // the process has its own
 	if err != nil {
 		_, _ = input.Close(), acknowledged.Close()
-		return hinted{adaptorFailed{a.path, err.Error()}, "an adaptor needs python3 in PATH"}
+		return hinted{adaptorFailed{a.path, err.Error()}, "cannot run the --adaptor function: python3 was not found in PATH"}
 	}
 	gone := make(chan struct{})
 	go a.acknowledge(acknowledged, gone)

@@ -107,7 +107,7 @@ func addCommand(c *cli, t thing) *cobra.Command {
 // newObject is the object that add's flags describe.
 func newObject(cmd *cobra.Command, args []string, t thing) (*messages.Object, error) {
 	if len(args) == 0 && flagText(cmd.Flags(), "name") == "" {
-		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "the new %s needs a name", t.name).WithHint("pass -n NAME")
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing name for the new %s", t.name).WithHint("pass -n NAME")
 	}
 	name, err := named(cmd, args)
 	if err != nil {

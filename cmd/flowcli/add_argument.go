@@ -13,7 +13,7 @@ func newAddArgument(c *cli, t thing) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.name + " [NAME]",
 		Aliases: []string{t.plural},
-		Short:   "Connect a plug to an argument of its target function",
+		Short:   "Choose which function argument receives a plug's values",
 		Long: `Connect a plug to an argument of its target function. This is the same as
 "flowcli update plug --argument".
 

@@ -112,7 +112,7 @@ func settleSlots(cmd *cobra.Command) error {
 		}
 		given = append(given, fmt.Sprintf("--%s %s", name, f.Value))
 		if value != "" && value != f.Value.String() {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), strings.Join(given, " and "), "these flags are aliases and must have the same value")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), strings.Join(given, " and "), "conflicting values: these flags are aliases and must have the same value")
 		}
 		value = f.Value.String()
 	}

@@ -14,7 +14,7 @@ import (
 func newApprove(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "approve ID [EVENT] [DATA | NAME=VALUE…]",
-		Short: "Approve the event that a workflow is waiting for",
+		Short: "Send an approval to a waiting workflow",
 		Long: `Send an approval to a workflow that is waiting at an event step. The workflow then continues.
 
 You can omit EVENT if the workflow is waiting for only one event and you pass no DATA. You
@@ -39,7 +39,7 @@ parsed as in "flowcli workflow answer".`,
 func newReject(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reject ID [EVENT]",
-		Short: "Reject the event that a workflow is waiting for",
+		Short: "Send a rejection to a waiting workflow",
 		Long: `Send a rejection to a workflow that is waiting at an event step. The step then fails.
 
 You can omit EVENT if the workflow is waiting for only one event. You can use the workflow's
@@ -59,7 +59,7 @@ name instead of its ID if it has only one unfinished run.`,
 
 // answers makes cmd answer an event. fill completes the request from the arguments after the ID.
 func (c *cli) answers(cmd *cobra.Command, accepted string, fill func(request *messages.AnswerRequest, words []string) error) {
-	path := cmd.Flags().String("path", "", "path of the workflow part to answer, as printed by \"flowcli workflow show\"; use this if several parts are waiting for the same event")
+	path := cmd.Flags().String("path", "", "path of the step to answer, if several steps are waiting for the same event; \"flowcli workflow show\" lists the paths")
 	argv.Short(cmd.Flags(), "path", "p")
 	target := c.defineAnswerTarget(cmd)
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -105,6 +105,6 @@ func onlyEvent(cmd *cobra.Command, net *client.Client, id, path string) (string,
 	case 1:
 		return events[0], nil
 	}
-	return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), id, "the workflow is waiting for several events: %s", listed(events)).
+	return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), id, "specify an event, because the workflow is waiting for several events: %s", listed(events)).
 		WithHint("name one: %s %s EVENT", cmd.CommandPath(), id)
 }

@@ -126,7 +126,7 @@ func takesID(cmd *cobra.Command, what string, run func(cmd *cobra.Command, id st
 // takesCall makes a command be about one call. Its id follows from the key that it was
 // given and its socket's partition, so those two name it as well.
 func (c *cli) takesCall(cmd *cobra.Command, run func(cmd *cobra.Command, id string) error) {
-	socket := cmd.Flags().String("socket", "", "socket that the call was sent to; with this flag, pass the call's idempotency key (the --id that it was sent with) in place of ID")
+	socket := cmd.Flags().String("socket", "", "look up the call on this socket by its idempotency key; pass the key instead of a call ID")
 	argv.Short(cmd.Flags(), "socket", "s")
 	c.completeFields(cmd)
 	takesID(cmd, "call", func(cmd *cobra.Command, id string) error {

@@ -83,7 +83,7 @@ flowcli backup - | age -r age1… > flow.age`,
 			return err
 		},
 	}
-	cmd.Flags().IntVar(&keep, "keep", 0, "number of this network's backups to keep in DIR; older ones are deleted; with --follow, NUMBER is the number of days to keep (default all)")
+	cmd.Flags().IntVar(&keep, "keep", 0, "keep only the latest NUMBER backups in DIR, or the latest NUMBER days with --follow; older backups of this network are deleted (default all)")
 	cmd.Flags().BoolVar(&follow, "follow", false, "keep running, and append committed changes to DIR every second")
 	argv.Word(cmd)
 	cmd.AddCommand(newVerify(c), newBackupLs(c))

@@ -153,10 +153,10 @@ const pruneWait = time.Minute
 func (c *cli) deleteBackups(dir string, old []backupFile) error {
 	for _, f := range old {
 		if err := os.Remove(archive.LogOf(f.name)); err != nil && !os.IsNotExist(err) {
-			return fmt.Errorf("delete the log of an old backup: %w", err)
+			return fmt.Errorf("cannot delete the log of an old backup: %w", err)
 		}
 		if err := os.Remove(f.name); err != nil {
-			return fmt.Errorf("delete an old backup: %w", err)
+			return fmt.Errorf("cannot delete an old backup: %w", err)
 		}
 		c.notef("deleted %s", f.name)
 	}

@@ -149,7 +149,7 @@ func withArguments(ctx context.Context, net *client.Client, calls []*messages.Ca
 func (c *cli) takesCalls(cmd *cobra.Command, one func(cmd *cobra.Command, id string) error, many func(cmd *cobra.Command, net *client.Client, wanted *callQuery) error) {
 	f := &callFilter{}
 	c.takesCall(cmd, one)
-	cmd.Flags().Lookup("socket").Usage = "select only calls to this socket; to select one of them, pass its idempotency key (the --id that it was sent with) in place of ID"
+	cmd.Flags().Lookup("socket").Usage = "select only calls to this socket; you can then pass an idempotency key instead of a call ID"
 	f.define(c, cmd)
 	alone := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -156,7 +156,7 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		last = call
 	}
 	if last == nil {
-		return "", messages.Errorf(messages.NotFound, "find the last call", "of "+owner, "not found among the latest %d calls", maxScannedCalls).WithHint("list calls with flowcli ls calls, and workflows with flowcli workflow ls")
+		return "", messages.Errorf(messages.NotFound, "find the last call", "of "+owner, "no call by this user was found among the latest %d calls", maxScannedCalls).WithHint("list calls with flowcli ls calls, and workflows with flowcli workflow ls")
 	}
 	return last.Id, nil
 }

@@ -35,7 +35,7 @@ func TestLastSelectsUsersLatestCall(t *testing.T) {
 	if r := s.run("-o", "json", "workflow", "show", "last"); !strings.Contains(r.out, again.Id) {
 		t.Errorf("after a rerun, the last workflow: %+v", r)
 	}
-	complains(t, s.run("task", "result", "lost"), 2, "not the id of a call", "flowcli task result lost -s SOCKET")
+	complains(t, s.run("task", "result", "lost"), 2, "not a valid call ID", "flowcli task result lost -s SOCKET")
 	for _, c := range f.calls {
 		c.Owner = "somebody"
 	}

@@ -39,7 +39,7 @@ func (f *callFlags) define(cmd *cobra.Command) {
 	flags.BoolVar(&f.noWait, "no-wait", false, "print the call's ID as soon as the call is stored, without waiting for the result")
 	flags.Int32Var(&f.priority, "priority", 0, "call priority; higher values run first")
 	flags.BoolVar(&f.room, "wait-for-room", false, "if the socket's mailbox is full, wait for space instead of failing")
-	flags.BoolVar(&f.follow, "follow", false, "also wait for the calls that this call triggers through plugs, and fail if any of them fails")
+	flags.BoolVar(&f.follow, "follow", false, "also wait for all downstream calls (those triggered through plugs), and fail if any of them fails")
 	flags.Var(&f.delay, "delay", "how long to wait before the call can start, in seconds or with a unit; add --no-wait to return immediately")
 	flags.Var(&f.at, "at", `earliest time at which the call can start, such as "2026-01-31 14:00" (UTC) or 2026-01-31T14:00:00+01:00`)
 	flags.Var(&f.tags, "tag", "attach a tag, such as order=7, that you can later use to find or cancel the call; repeat the flag for up to 8 tags")

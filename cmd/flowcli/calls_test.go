@@ -200,7 +200,7 @@ func TestSubmitAndLookLater(t *testing.T) {
 	wants(t, s.run("task", "result", "--id", id, "--timeout", "1s"), 0, "later\n")
 	complains(t, s.run("task", "result", "0193a1b2-c3d4-7001-8f00-000000000009"), 3, "there is no such call")
 	complains(t, s.run("task", "result"), 2, "missing name or ID", "flowcli task result ID")
-	complains(t, s.run("task", "result", "mine"), 2, "not the id of a call", "IDs look like", "flowcli task result mine -s SOCKET")
+	complains(t, s.run("task", "result", "mine"), 2, "not a valid call ID", "IDs look like", "flowcli task result mine -s SOCKET")
 	s.run("task", "result", "mine", "-s", doThis)
 	if m := last[*messages.ResultRequest](t, s.fake); m.Id != messages.NewCallID("mine", 0, 0).String() {
 		t.Errorf("for a key it asked for call %s", m.Id)

@@ -72,7 +72,7 @@ IDs, credentials and anything derived from code are omitted.`,
 type composeFlags struct{ prune, force, update bool }
 
 func (f *composeFlags) define(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete objects that were created by this compose file but are no longer listed in it")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete objects that were removed from the compose file since it created them")
 	cmd.Flags().BoolVar(&f.force, "force", false, "delete objects even if they have pending calls or incoming plugs; the calls are cancelled and the plugs are deleted")
 	cmd.Flags().BoolVar(&f.update, "update", false, "fetch branches again and deploy their latest commits")
 }

@@ -24,7 +24,7 @@ func newDrop(c *cli, name string) *cobra.Command {
 		Use: name + " --yes NETWORK", Short: "Delete all objects except nodes, users and roles, and cancel their calls", Args: atMostOne,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	yes := cmd.Flags().Bool("yes", false, "confirm the deletion; the network's name must follow")
+	yes := cmd.Flags().Bool("yes", false, "confirm the deletion; also pass the network's name, as in --yes NETWORK")
 	argv.Short(cmd.Flags(), "yes", "y")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*yes || len(args) == 0 {

@@ -20,7 +20,7 @@ import (
 // newDead is the verb for calls that failed for good, and for messages of which
 // no call was made.
 func newDead(c *cli) *cobra.Command {
-	return verbOf("dead", "Inspect, edit, redrive or drop dead letters",
+	return verbOf("dead", "Inspect, edit, retry or drop dead letters (failed calls)",
 		`Inspect, edit, redrive (retry) or drop dead letters.
 
 A dead letter is a call that failed or expired, or a message that could not become a
@@ -61,7 +61,7 @@ func (f *deadFilter) given(cmd *cobra.Command) bool {
 func (f *deadFilter) ready(ctx context.Context, net *client.Client) (err error) {
 	for i, state := range f.states {
 		if f.states[i] = lower(state); f.states[i] != "failed" && f.states[i] != "expired" {
-			return messages.Errorf(messages.Invalid, "filter dead letters", "--state "+state, "a dead letter's state must be failed or expired")
+			return messages.Errorf(messages.Invalid, "filter dead letters", "--state "+state, "invalid state: a dead letter's state must be failed or expired")
 		}
 	}
 	if f.tracking, err = expandID(ctx, net, f.tracking); err == nil && f.task != "" {
@@ -264,7 +264,7 @@ func newDeadDrop(c *cli) *cobra.Command {
 	f := &deadFilter{}
 	cmd := &cobra.Command{
 		Use:   "drop [ID…]",
-		Short: "Drop dead letters (failed or expired calls), but keep the calls in the history",
+		Short: "Remove calls from the dead-letter list, but keep them in the call history",
 		Example: `flowcli dead drop 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli dead drop --type expired --yes`,
 	}

@@ -30,7 +30,7 @@ func (d *droppingDead) drop(ctx context.Context, ids []string) error {
 		if slices.Contains(dropped, id) {
 			continue
 		}
-		why := messages.Errorf(messages.NotFound, "drop", "dead letter "+id, "not found: the call was already redriven or dropped, or did not fail").
+		why := messages.Errorf(messages.NotFound, "drop", "dead letter "+id, "not found: the call was already retried or dropped, or did not fail").
 			WithHint("to list dead letters, run: flowcli ls dead")
 		d.missing++
 		d.first = cmp.Or(d.first, error(why))

@@ -55,7 +55,7 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 	nameFlags(cmd, t.name)
 	forced := "delete the object even if it has pending calls or other objects depend on it; pending calls are cancelled"
 	if t.kind == messages.Kind_KIND_PLUG {
-		forced = "delete the plug even if its target socket has messages that are waiting for a value from the plug; those messages become dead letters"
+		forced = "delete the plug even if messages are waiting for a value from it; those messages become dead letters"
 	}
 	if t.kind == messages.Kind_KIND_SCHEDULER {
 		forced = "delete the scheduler even if processors use it; its processors and nodes move to the default scheduler, and its join tokens are deleted"
@@ -72,7 +72,7 @@ fails. In that case, use --new-owner, --force or both.`
 	force := cmd.Flags().Bool("force", false, forced)
 	compromised := new(bool)
 	if t.kind == messages.Kind_KIND_NODE {
-		cmd.Flags().BoolVar(compromised, "compromised", false, "treat the node's disk as compromised: rotate the network secret (the key that all nodes share), and list the other secrets that you should change")
+		cmd.Flags().BoolVar(compromised, "compromised", false, "treat the node's disk as compromised: rotate the key that all nodes share, and list the other secrets that you should change")
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name, err := named(cmd, args)

@@ -64,7 +64,7 @@ returns a workflow that names one, the name is used without the prefix.`,
 	}
 	module := cmd.Flags().String("module", "", "module to run; defaults to the module that you ran last time, or to the directory's only module")
 	prefix := cmd.Flags().String("prefix", "", "prefix for socket names; for example, --prefix dev names them dev.MODULE.FUNCTION")
-	replace := cmd.Flags().Bool("replace", false, "if this directory is already deployed with \"flowcli spawn\", replace the deployed code with your uncommitted files, for all callers")
+	replace := cmd.Flags().Bool("replace", false, "replace the code that \"flowcli spawn\" deployed from this directory with your uncommitted files; this affects all callers")
 	argv.Short(cmd.Flags(), "module", "m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d, err := c.newDevelopment(cmd.Context(), firstOf(append(args, ".")...), *module, *prefix)

@@ -25,7 +25,7 @@ var bundled = []string{
 func (c *cli) bundle(ctx context.Context, path string) (err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return fmt.Errorf("write a bundle: %w", err)
+		return fmt.Errorf("cannot write a bundle: %w", err)
 	}
 	defer func() {
 		if err = errors.Join(err, file.Close()); err != nil {
@@ -44,14 +44,14 @@ func (c *cli) bundle(ctx context.Context, path string) (err error) {
 			name += ".txt"
 		}
 		if err := archive.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(text)), ModTime: now}); err != nil {
-			return fmt.Errorf("write a bundle: %w", err)
+			return fmt.Errorf("cannot write a bundle: %w", err)
 		}
 		if _, err := archive.Write(text); err != nil {
-			return fmt.Errorf("write a bundle: %w", err)
+			return fmt.Errorf("cannot write a bundle: %w", err)
 		}
 	}
 	if err := errors.Join(archive.Close(), packed.Close()); err != nil {
-		return fmt.Errorf("write a bundle: %w", err)
+		return fmt.Errorf("cannot write a bundle: %w", err)
 	}
 	_, err = fmt.Fprintln(c.out, path)
 	return err

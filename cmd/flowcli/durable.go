@@ -145,7 +145,7 @@ func selectTurn(cmd *cobra.Command, request *messages.RerunRequest) error {
 		turn, err = 1, nil
 	}
 	if err != nil || turn == 0 {
-		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from "+request.From, "for a call of a durable function, --from must be a turn number (1 or higher)").
+		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from "+request.From, "invalid --from: for a durable function, it must be a turn number (a position in the call's history, starting at 1)").
 			WithHint("list the turns with: flowcli workflow show %s", request.Id)
 	}
 	request.From, request.FromTurn = "", uint32(turn)
@@ -155,7 +155,7 @@ func selectTurn(cmd *cobra.Command, request *messages.RerunRequest) error {
 // defineAnswerTarget adds the flags that commands for answers share. It returns a function that completes a
 // request with the call that an argument names: by ID, by name or by idempotency key.
 func (c *cli) defineAnswerTarget(cmd *cobra.Command) func(typed string, request *messages.AnswerRequest) (id string, err error) {
-	socket := cmd.Flags().String("socket", "", "socket that the call was sent to; with this flag, pass the call's idempotency key (the --id that it was sent with) in place of ID")
+	socket := cmd.Flags().String("socket", "", "look up the call on this socket by its idempotency key; pass the key instead of a call ID")
 	argv.Short(cmd.Flags(), "socket", "s")
 	c.register(cmd, "socket", c.completeNames(messages.Kind_KIND_SOCKET))
 	answerID := cmd.Flags().String("answer-id", "", "idempotency key of the answer; if you send several answers with the same key, only the first is used")
@@ -187,7 +187,7 @@ func (c *cli) defineAnswerTarget(cmd *cobra.Command) func(typed string, request 
 func newWorkflowUpgrade(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "upgrade [ID]",
-		Short: "Switch calls of durable functions to the latest deployed code",
+		Short: "Switch unfinished calls of durable functions to the latest deployed code",
 		Long: `Switch a call of a durable function to the most recently deployed code. With -s SOCKET and
 no ID, switch all unfinished calls of the socket, and print their IDs.
 

@@ -77,7 +77,7 @@ func (c *cli) warnOfSharedPath(ctx context.Context, processor *messages.Object) 
 			return
 		}
 		if path := endpointPath(other); other.Name != processor.Name && other.Status != "deleting" && path == endpointPath(processor) {
-			c.notef("processor %s also uses the path /%s, and only the first to use a path is served; choose another path with --endpoint", other.Name, path)
+			c.notef("processor %s also uses the path /%s, and only the first processor on a path receives requests; choose another path with --endpoint", other.Name, path)
 			return
 		}
 	}

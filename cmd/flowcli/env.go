@@ -24,7 +24,7 @@ func (v *pairsValue) Set(s string) error {
 		return nil
 	}
 	if strings.Index(s, "=") < 1 {
-		return errors.New("write KEY=VALUE")
+		return errors.New("expected KEY=VALUE")
 	}
 	v.words = append(v.words, s)
 	return nil

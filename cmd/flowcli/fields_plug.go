@@ -5,8 +5,8 @@ import "github.com/elasticcode/flow/messages"
 var plugFields = []field{
 	{path: "plug.source", long: "source", short: "s", usage: "name of the source socket", required: true},
 	{path: "plug.target", long: "target", short: "t", usage: "name of the target socket", required: true},
-	{path: "plug.queue", long: "queue", short: "q", usage: "name of the plug's queue (default the target socket's queue)"},
-	{path: "plug.argument", long: "argument", usage: "name of the target function's argument that receives the plug's values (default the first argument)"},
+	{path: "plug.queue", long: "queue", short: "q", usage: "queue that the plug belongs to (default the target socket's queue)"},
+	{path: "plug.argument", long: "argument", usage: "argument of the target function that receives the forwarded values (default the first argument)"},
 	{path: "plug.type", long: "type", form: asChoice, choices: messages.PlugTypes, initial: messages.ResultPlug,
 		usage: "what the plug forwards: RESULT forwards results, ERROR forwards the errors of calls that failed permanently, and ITEM forwards each item that a generator yields (default " + messages.ResultPlug + ")"},
 	{path: "plug.description", long: "description", usage: "free-form description"},

@@ -72,7 +72,7 @@ func TestErrorsSuggestIntendedInput(t *testing.T) {
 		}
 	}
 	s := newShell(t, socketIn())
-	complains(t, s.run("add", "plug", "-s", "a", "-t", "b"), 2, "needs a name", "-n NAME")
+	complains(t, s.run("add", "plug", "-s", "a", "-t", "b"), 2, "missing name", "-n NAME")
 	complains(t, s.run("task", "wait"), 2, "flowcli task result")
 }
 

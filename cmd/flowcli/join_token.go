@@ -22,7 +22,7 @@ var joinTokenColumns = standard(
 // newAddJoinToken returns the command that creates a join token. The token is never shown again.
 func newAddJoinToken(c *cli, t thing) *cobra.Command {
 	cmd := addCommand(c, t)
-	cmd.Short = "Add a token with which worker nodes join"
+	cmd.Short = "Create a token that lets worker nodes join the network"
 	cmd.Long = `Add a join token, which lets worker nodes join the network, and print it. The token is shown
 only once. Any number of worker nodes can join with the same token. They all belong to the
 scheduler (a named group of nodes) that you set with --scheduler.
@@ -31,7 +31,7 @@ Keep the token secret. Anyone who has it can read the code, calls and secrets of
 scheduler's processors. When the token is deleted or expires, its nodes are disconnected.`
 	cmd.Example = "flowcli add join-token gpu-pool --scheduler gpu > token\nflowcli add join-token batch --for 30d --from-file token"
 	flags := cmd.Flags()
-	scheduler := flags.String("scheduler", "", `scheduler (a named group of nodes) to which nodes are added when they join with this token (default the scheduler named "default")`)
+	scheduler := flags.String("scheduler", "", `put the nodes that join with this token in this scheduler, which is a named group of nodes (default the scheduler named "default")`)
 	life := &durationValue{bare: second}
 	flags.Var(life, "for", "lifetime of the token, such as 30d (by default, the token never expires)")
 	file := flags.String("from-file", "", "read the token from this file instead of generating one; the token must be random text of at least 32 characters")

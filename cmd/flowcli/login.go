@@ -22,7 +22,7 @@ import (
 func newLogin(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "login [ADDRESS]",
-		Short: "Log in to a closed network",
+		Short: "Log in to a network that requires authentication",
 		Long: `Log in to a closed network (one that requires authentication) with a user name and
 password, or with a token.
 
@@ -191,7 +191,7 @@ func (c *cli) secret(ctx context.Context, prompt string) (string, error) {
 	}
 	text, given, err := c.stdin(ctx)
 	if err == nil && !given {
-		err = messages.Errorf(messages.Invalid, "read "+strings.ToLower(strings.TrimSuffix(prompt, ": ")), "", "stdin is empty and is not a terminal")
+		err = messages.Errorf(messages.Invalid, "read "+strings.ToLower(strings.TrimSuffix(prompt, ": ")), "", "cannot read input: stdin is empty and is not a terminal")
 	}
 	return strings.TrimSpace(text), err
 }

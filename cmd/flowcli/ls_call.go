@@ -38,9 +38,9 @@ flowcli -o json ls call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	argv.Short(cmd.Flags(), "result", "r")
 	tree := cmd.Flags().Bool("tree", false, "show the tree of calls that this call triggered, with the state of each unfinished call")
 	argv.Short(cmd.Flags(), "tree", "t")
-	graph := cmd.Flags().Bool("graph", false, "show a graph of all calls that have the same tracking ID as this call")
+	graph := cmd.Flags().Bool("graph", false, "show a graph of this call and all related calls (those with the same tracking ID)")
 	argv.Short(cmd.Flags(), "graph", "g")
-	flow := cmd.Flags().Bool("flow", false, "list all calls in this call's workflow, and draw a graph of their sockets; if the call is not in a workflow, list the calls that share its tracking ID")
+	flow := cmd.Flags().Bool("flow", false, "list the calls of the same workflow, and draw a graph of their sockets; outside a workflow, list the calls with the same tracking ID")
 	argv.Short(cmd.Flags(), "flow", "f")
 	web := cmd.Flags().Bool("web", false, "print the URL of the call's page in the web UI")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

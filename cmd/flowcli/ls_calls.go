@@ -69,7 +69,7 @@ flowcli ls calls --text "order 17" --since 2026-01-31`,
 	flags.BoolVar(&f.unfinished, "unfinished", false, "select only calls that have not completed")
 	flags.BoolVar(&f.ascend, "ascend", false, "oldest first")
 	flags.StringVar(&f.id, "id", "", "filter by call ID; without a value, print only IDs")
-	flags.StringVar(&f.tracking, "tracking", "", "filter by tracking ID, which all calls of one run share; without a value, add a column with the tracking ID")
+	flags.StringVar(&f.tracking, "tracking", "", "filter by tracking ID, which a call shares with all calls that it triggers; without a value, add a column with the tracking ID")
 	flags.StringVar(&f.task, "task", "", "filter by task; without a value, add a column for the function")
 	flags.StringVar(&f.socket, "socket", "", "filter by socket")
 	f.defineSince(cmd)
@@ -235,7 +235,7 @@ func socketOfTask(ctx context.Context, net *client.Client, task string) (string,
 	case err != nil:
 		return "", err
 	case len(sockets) == 0:
-		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "the task has no socket").
+		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "cannot list the task's calls: the task has no socket to receive calls").
 			WithHint("flowcli ls sockets")
 	case len(sockets) > 1:
 		return "", messages.Errorf(messages.Invalid, "list calls", "task "+task, "the task is ambiguous because it has several sockets: %v", sockets).

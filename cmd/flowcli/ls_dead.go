@@ -18,7 +18,7 @@ func newLsDead(c *cli) *cobra.Command {
 	f := &deadFilter{}
 	cmd := &cobra.Command{
 		Use:     "dead",
-		Short:   "List dead letters (failed or expired calls, and messages that could not become calls)",
+		Short:   "List dead letters (failed or expired calls, and undeliverable messages)",
 		Example: "flowcli ls dead\nflowcli ls dead --socket pyfi.processors.sample.do_this --type ValueError --since 1h",
 		Args:    noArguments,
 	}

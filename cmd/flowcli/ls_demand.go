@@ -34,7 +34,7 @@ resources that its nodes offer. Autoscalers read the same numbers.`,
 		Example: "flowcli ls demand\nflowcli ls demand --schedulers",
 		Args:    noArguments,
 	}
-	schedulers := cmd.Flags().Bool("schedulers", false, "list the resources that each scheduler (a pool of nodes) needs and has, instead of listing processors")
+	schedulers := cmd.Flags().Bool("schedulers", false, "show the needed and available resources per scheduler (a pool of nodes) instead of per processor")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return c.listDemand(cmd.Context(), *schedulers) }
 	return cmd
 }

@@ -14,7 +14,7 @@ import (
 func newLsFlows(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "flows",
-		Short: "List flows (groups of sockets connected by plugs), least healthy first",
+		Short: "List flows (groups of connected functions), least healthy first",
 		Long: `List flows, least healthy first. A flow is a group of sockets that are connected by
 plugs, and is named after its first socket.
 

@@ -18,7 +18,7 @@ func newLsGates(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "gates [SOCKET]",
 		Aliases: []string{"gate"},
-		Short:   "List gates (where calls wait for arguments from several plugs) and their missing arguments",
+		Short:   "Show which functions are waiting for arguments from other functions",
 		Example: "flowcli ls gates\nflowcli ls gates pyfi.processors.sample.add_two",
 		Args:    atMostOne,
 

@@ -21,7 +21,7 @@ func newLsMailboxes(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "mailboxes SOCKET [KEY]",
 		Aliases: []string{"mailbox"},
-		Short:   "List a socket's per-key mailboxes with their waiting and running calls",
+		Short:   "Show a socket's waiting and running calls for each key, such as each customer",
 		Long: `List a socket's mailboxes with their waiting and running calls, busiest first.
 
 A socket that was added with --per ARGUMENT has one mailbox for each value of that argument.
@@ -137,7 +137,7 @@ func newUpdateMailbox(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "mailbox SOCKET KEY",
 		Aliases: []string{"mailboxes"},
-		Short:   "Override the limits of one per-key mailbox, or pause the mailbox",
+		Short:   "Pause the calls for one key, such as one customer, or change that key's limits",
 		Long: `Change a mailbox's limits, or pause the mailbox. A socket with --per ARGUMENT has a separate
 mailbox for each value of that argument. Pass the value as KEY to select the mailbox. Your
 changes stay in effect until you use --reset.

@@ -42,7 +42,7 @@ flowcli metrics billing.charge --watch -o jsonl`,
 	flags.Var(since, "since", "start of the range: a duration such as 90min or 7d, or a UTC timestamp such as 2026-01-31 (default one hour before the end)")
 	flags.Var(until, "until", "end of the range, in the same forms as --since (default now)")
 	flags.Var(step, "step", "length of each interval, such as 5min or 1h (by default, the time range is divided into at most about 120 intervals)")
-	busiest := flags.Int("busiest", 0, "show the NUMBER sockets that have the most calls, one per row; NUMBER can be up to 100")
+	busiest := flags.Int("busiest", 0, "show only the NUMBER sockets with the most calls, one per row; NUMBER can be up to 100")
 	watch := flags.Bool("watch", false, "keep running, and print the metrics again when they change")
 	cmd.RunE = func(cmd *cobra.Command, sockets []string) error {
 		invalid := func(reason string) error {
@@ -93,7 +93,7 @@ func (c *cli) showMetrics(ctx context.Context, net *client.Client, request *mess
 // noteMetricsLimits explains on stderr why a report has less than was requested.
 func (c *cli) noteMetricsLimits(request *messages.QueryMetricsRequest, report *messages.MetricsReport) {
 	if request.Step != 0 && report.Step != request.Step {
-		c.notef("using a step of %s: a step is a whole number of stored intervals, and a range has at most 1,000 steps", briefDuration(time.Duration(report.Step)*time.Second))
+		c.notef("using a step of %s: the step must be a multiple of the metrics' resolution, and the time range is limited to 1,000 steps", briefDuration(time.Duration(report.Step)*time.Second))
 	}
 	switch {
 	case report.RecordedSince == 0:

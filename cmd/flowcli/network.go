@@ -19,7 +19,7 @@ import (
 func newNetwork(c *cli) *cobra.Command {
 	show := &cobra.Command{
 		Use:   "network [COMMAND]",
-		Short: "Show the network's nodes, groups, leaders and fault tolerance",
+		Short: "Show the network's nodes, Raft groups, leaders and fault tolerance",
 		Long: `Show the network's nodes, its Raft groups and their leaders, and how many node failures
 the network can currently tolerate.
 
@@ -160,7 +160,7 @@ func networkProblem(info *messages.NetworkInfo) error {
 	if info.Age > 0 {
 		since = (time.Duration(info.Age) * time.Millisecond).Round(time.Second/10).String() + " ago"
 	}
-	e := messages.Errorf(messages.Unavailable, "show network", "", "%d of %d groups are unavailable according to node %s (node status last updated: %s)\n  %s",
+	e := messages.Errorf(messages.Unavailable, "show network", "", "%d of %d Raft groups are unavailable according to node %s (node status last updated: %s)\n  %s",
 		len(problems), len(info.Groups), info.SeenBy, since, strings.Join(problems, "\n  "))
 	missing := slices.Clone(info.Unreachable)
 	for _, o := range serversOf(info) {

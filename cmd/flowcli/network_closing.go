@@ -17,7 +17,7 @@ import (
 func newUpdateNetwork(c *cli, t thing) *cobra.Command {
 	cmd := newUpdateObject(c, t)
 	cmd.Example += "\nflowcli update network --partitions 8\nflowcli update network --access closed --dry-run"
-	dry := cmd.Flags().Bool("dry-run", false, "with --access closed, list what would stop working, without changing anything")
+	dry := cmd.Flags().Bool("dry-run", false, "with --access closed, preview what would stop working once authentication is required")
 	change := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *dry && cmd.Flag("access").Value.String() != "closed" {

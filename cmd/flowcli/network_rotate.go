@@ -15,7 +15,7 @@ import (
 func newRotate(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
-		Short: "Rotate the secret of a running closed network",
+		Short: "Rotate the secret key that the nodes share, without downtime",
 		Long: `Replace the secret key that the nodes of a closed network (one that requires authentication)
 share. The network keeps running, and tokens and passwords stay valid. A machine that has only
 the old secret, such as a former node, cannot join afterwards.

@@ -133,7 +133,7 @@ func leaving(info *messages.NetworkInfo, node string) string {
 	case up:
 		return "node " + node + " is drained; stop it to remove it from the network"
 	case stuck: // the group may need this node
-		return "node " + node + " is down, and a group has no leader; see flowcli network for details"
+		return "node " + node + " is down, and a Raft group has no leader; see flowcli network for details"
 	}
 	return ""
 }

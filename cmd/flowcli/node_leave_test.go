@@ -108,7 +108,7 @@ func TestNodeNeededForQuorumDoesNotLeave(t *testing.T) {
 	}{
 		{"do not stop it yet", &messages.NetworkInfo{Nodes: node("up"), Groups: votes}},
 		{"stop it to remove it", &messages.NetworkInfo{Nodes: node("up"), Groups: votes, LossesTolerated: 1}},
-		{"a group has no leader", &messages.NetworkInfo{Nodes: node("down"), Groups: []*messages.GroupInfo{{Problem: "no majority"}}}},
+		{"a Raft group has no leader", &messages.NetworkInfo{Nodes: node("down"), Groups: []*messages.GroupInfo{{Problem: "no majority"}}}},
 		{"", &messages.NetworkInfo{Nodes: node("down"), Groups: votes}},
 	} {
 		if got := leaving(test.info, "b"); !strings.Contains(got, test.want) || (got == "") != (test.want == "") {

@@ -125,7 +125,7 @@ func TestAddSocketRaisesTheConcurrency(t *testing.T) {
 
 func TestAddNeedsItsFields(t *testing.T) {
 	s := newShell(t, &fake{})
-	complains(t, s.run("add", "queue"), 2, "needs a name")
+	complains(t, s.run("add", "queue"), 2, "missing name")
 	complains(t, s.run("add", "processor", "-n", "p"), 2, "-g/--gitrepo and -m/--module")
 	complains(t, s.run("add", "socket", "-n", "p", "-q", "q"), 2, "-pn/--processor and -t/--task")
 	complains(t, s.run("add", "queue", "-n", "q", "-t", "star"), 2, `--type "star"`, "direct, fanout, topic")

@@ -54,7 +54,7 @@ cannot log in. Logins with a password continue to work.`,
 	s, flags := &messages.OIDCSettings{}, cmd.Flags()
 	flags.StringVar(&s.Issuer, "issuer", "", "the provider's issuer URL, exactly as it appears in ID tokens")
 	flags.StringVar(&s.ClientId, "client-id", "", "the client ID that the provider assigned to this network")
-	flags.StringVar(&s.Secret, "secret", "", "name under which the OAuth client secret was stored with \"flowcli add secret\"; omit this flag if the client has no secret")
+	flags.StringVar(&s.Secret, "secret", "", "name of the secret that contains the OAuth client secret (see \"flowcli add secret\"); omit this flag if the client has no secret")
 	flags.StringVar(&s.RedirectUrl, "redirect-url", "", "address of the web UI, ending in /ui/; register the same address with the provider")
 	flags.StringArrayVar(&s.Roles, "role", nil, "assign a role to the members of one of the provider's groups, as GROUP=ROLE; can be repeated")
 	flags.StringVar(&s.GroupsClaim, "groups-claim", "", `name of the claim (field) in the provider's ID token that lists the user's groups (default "groups")`)
@@ -94,7 +94,7 @@ func (c *cli) setOIDC(ctx context.Context, s *messages.OIDCSettings) (*messages.
 func (c *cli) showOIDC(s *messages.OIDCSettings) error {
 	switch {
 	case s == nil:
-		return messages.Errorf(messages.NotFound, "show OpenID Connect settings", "", "the network has no provider").WithHint("set one with flowcli oidc set")
+		return messages.Errorf(messages.NotFound, "show OpenID Connect settings", "", "no OpenID Connect provider is configured").WithHint("set one with flowcli oidc set")
 	case c.structured():
 		return c.write(messageDocument(s.ProtoReflect()))
 	}

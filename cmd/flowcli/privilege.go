@@ -26,10 +26,10 @@ func newPrivilege(c *cli, verb string) *cobra.Command {
 	flags.String("name", "", "permission, such as RUN_TASK [required]")
 	flags.String("user", "", "name of the user")
 	flags.String("role", "", "name of the role")
-	flags.String("processor", "", "name of the processor; by default, a processor has no permissions of its own, and its functions can call any socket that its owner can call")
+	flags.String("processor", "", "processor whose permissions to change; by default, its functions can call any socket that its owner can call")
 	flags.String("on", "", map[string]string{
-		"add":    "grant the permission only for objects with this name, where * matches any text; a processor's name also covers all of that processor's sockets",
-		"delete": "object name or pattern for which to revoke the permission; it must equal the --on value that the permission was granted with",
+		"add":    "grant the permission only on objects with this name, where * matches any text; a permission on a processor also applies to its sockets",
+		"delete": "object name or pattern to revoke the permission on; must match the --on value that was used to grant it",
 	}[verb])
 	for long, short := range map[string]string{"name": "n", "user": "u", "role": "r", "processor": "p"} {
 		argv.Short(flags, long, short)
@@ -59,7 +59,7 @@ func newPrivilege(c *cli, verb string) *cobra.Command {
 			case verb == "add" && at < 0:
 				return append(have, grant), nil
 			case verb == "delete" && at < 0:
-				return nil, messages.Errorf(messages.NotFound, cmd.CommandPath(), grant, "this permission was not granted directly to %s", name).
+				return nil, messages.Errorf(messages.NotFound, cmd.CommandPath(), grant, "cannot revoke: this permission was not granted directly to %s", name).
 					WithHint("directly granted permissions: %s", listOr(have, "nothing"))
 			case verb == "delete":
 				return slices.Delete(slices.Clone(have), at, at+1), nil

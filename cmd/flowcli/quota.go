@@ -13,7 +13,7 @@ import (
 
 var quotaFields = []field{
 	{path: "quota.processors", long: "processors", form: asWords, required: true, usage: "comma-separated names of the processors that share the quota, where * matches any text"},
-	{path: "quota.cpus", long: "cpus", form: asDecimal, usage: "maximum number of CPUs that the quota's processors can request in total; a processor's request is its --concurrency multiplied by its --call-cpus; 0 means no limit"},
+	{path: "quota.cpus", long: "cpus", form: asDecimal, usage: "total number of CPUs that the processors can request; each processor counts as its --concurrency times its --call-cpus; 0 means no limit"},
 	{path: "quota.resources", long: "resource", form: asResources, usage: "comma-separated limits on named resources, such as gpu=2, or gpu=0 to forbid GPUs; can be repeated; replaces all previous resource limits, and '' clears them"},
 }
 

@@ -66,7 +66,7 @@ func newDeleteRepository(c *cli) *cobra.Command {
 				if rest := withoutPattern(list, pattern); len(rest) < len(list) {
 					return rest, nil
 				}
-				return nil, messages.Errorf(messages.NotFound, "delete repository", pattern, "the pattern is not in the list").WithHint("to see the list, run: flowcli ls repositories")
+				return nil, messages.Errorf(messages.NotFound, "delete repository", pattern, "the pattern is not in the list of allowed and denied repositories").WithHint("to see the list, run: flowcli ls repositories")
 			})
 		},
 	}

@@ -33,7 +33,7 @@ func newSchedulePreview(c *cli) *cobra.Command {
 		if errors.Is(err, messages.Invalid) {
 			if _, none := net.Get(cmd.Context(), messages.Kind_KIND_SOCKET, objectName(args[0])); none == nil {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "expected a cron expression, got a socket name").
-					WithHint("to see the socket's next ticks, run: flowcli ls schedules %s --next 5", args[0])
+					WithHint("to see the socket's next scheduled times, run: flowcli ls schedules %s --next 5", args[0])
 			}
 		}
 		if err != nil {
@@ -58,7 +58,7 @@ func newSchedulePreview(c *cli) *cobra.Command {
 func inZone(micros int64, zone string) string {
 	place, err := time.LoadLocation(zone)
 	if err != nil {
-		return fmt.Sprintf("this machine does not know %s", zone)
+		return fmt.Sprintf("unknown time zone %s", zone)
 	}
 	return time.UnixMicro(micros).In(place).Format("Mon 2006-01-02 15:04:05 MST")
 }

@@ -101,7 +101,7 @@ func (c *cli) secretValue(ctx context.Context, name string) (string, error) {
 	}
 	value, given, err := c.stdin(ctx)
 	if err == nil && !given {
-		err = messages.Errorf(messages.Invalid, "read the value", name, "stdin is empty and is not a terminal").WithHint("pipe the value in, or pass --file")
+		err = messages.Errorf(messages.Invalid, "read the value", name, "cannot read input: stdin is empty and is not a terminal").WithHint("pipe the value in, or pass --file")
 	}
 	return value, err
 }

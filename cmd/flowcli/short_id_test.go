@@ -43,7 +43,7 @@ func TestListedIDsAreAccepted(t *testing.T) {
 		}
 	}
 	complains(t, s.run("call", "show", "0193a1b2"), 2, "ambiguous", full+"  "+doThis+"  finished")
-	complains(t, s.run("call", "show", "0193a1b2-00000000ffff"), 3, "no retained call matches")
+	complains(t, s.run("call", "show", "0193a1b2-00000000ffff"), 3, "no call matches")
 
 	named := fakeCall("20261226", 13)
 	named.IsWorkflow = true

@@ -93,7 +93,7 @@ flowcli spawn -n proc1`,
 	flags.String("prefix", "", "prefix for the socket, processor and queue names; for example, --prefix two names the sockets two.MODULE.FUNCTION")
 	noWait := flags.Bool("no-wait", false, "do not wait until the processor is ready")
 	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls")
-	force := flags.Bool("force", false, "deploy even if the new code removes an actor class, which deletes the state of those actors. With --prune, also delete sockets that have pending calls, which cancels those calls")
+	force := flags.Bool("force", false, "deploy even if that removes an actor class and deletes its stored state. With --prune, also cancel the pending calls of the pruned sockets")
 	envFile := flags.String("env-file", "", "local .env file whose variables are stored as secrets and passed to workers")
 	dryRun := flags.Bool("dry-run", false, "import a Python app on this machine, and print its sockets and warnings without deploying it")
 	flags.String("queues", "", "with --celery, the comma-separated Celery queues whose tasks the processor runs (default the queues that 'celery worker' would use)")
@@ -250,7 +250,7 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 	}
 	functions := publicFunctions(found)
 	if len(functions) == 0 {
-		return nil, messages.Errorf(messages.NotFound, "spawn", s.processor.GetProcessor().GetModule(), "the module has no public function at commit %s", short(found.Commit)).
+		return nil, messages.Errorf(messages.NotFound, "spawn", s.processor.GetProcessor().GetModule(), "nothing to deploy: the module has no public function at commit %s", short(found.Commit)).
 			WithHint("specify the module that defines the functions; imported functions are not deployed")
 	}
 	if err := s.socketsFree(ctx, functions); err != nil {

@@ -16,7 +16,7 @@ import (
 var appFlags = []struct{ flag, kind, usage string }{
 	{"app", messages.AppPython, "deploy the @task functions of these comma-separated Python modules as one processor; * matches one part of a dotted name, as in 'shop.*.tasks'; for Node.js, pass file patterns such as 'src/tasks/*.ts'"},
 	{"django", messages.AppDjango, "settings module of a Django project; deploys the @task functions in the tasks module of each installed app"},
-	{"celery", messages.AppCelery, "Celery application to deploy, in the form that 'celery -A' accepts; the processor runs the application's tasks in place of 'celery worker', and with --beat it also runs the beat_schedule"},
+	{"celery", messages.AppCelery, "Celery application to deploy, as you would pass it to 'celery -A'; replaces 'celery worker', and with --beat also runs the beat_schedule"},
 }
 
 // appSource puts the app that the flags name into a processor.

@@ -33,7 +33,7 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 		return err
 	}
 	if p.App == "" || p.App == messages.AppNodeJS {
-		return messages.Errorf(messages.Invalid, dryRunOp, "", "a dry run needs a Python app").WithHint("name one with --app, --django or --celery")
+		return messages.Errorf(messages.Invalid, dryRunOp, "", "--dry-run works only with a Python app").WithHint("specify one with --app, --django or --celery")
 	}
 	if err := s.celeryOptions(flags, nil); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 func (c *cli) importApp(ctx context.Context, p *messages.Processor) (*messages.Manifest, error) {
 	repository := strings.TrimPrefix(firstOf(p.Gitrepo, "."), "file://")
 	if info, err := os.Stat(repository); err != nil || !info.IsDir() {
-		return nil, messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "a dry run needs a local directory").WithHint("clone the repository, and pass its path with -g")
+		return nil, messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "--dry-run works only with a repository in a local directory").WithHint("clone the repository, and pass its path with -g")
 	}
 	python, err := exec.LookPath(firstOf(p.Python, "python3"))
 	if err == nil {

@@ -53,7 +53,7 @@ func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectRe
 	if s.saves {
 		prunes = "to delete the sockets, run this and then save again: "
 	}
-	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "cannot update to commit %s: the functions of these sockets are missing from that commit: %s",
+	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "cannot update to commit %s: it removes the functions that these sockets call: %s",
 		short(found.Commit), strings.Join(names, ", ")).
 		WithHint("nothing was changed; %s%s", prunes, strings.Join(commands, "; "))
 }
@@ -94,7 +94,7 @@ func (s *spawning) keepForPinnedCalls(ctx context.Context, vanished []*messages.
 				return err
 			}
 		}
-		s.c.notef("socket %s: its function was removed, but it is kept for open durable calls; delete it later with spawn --prune", o.Name)
+		s.c.notef("socket %s: its function was removed, but the socket is kept for unfinished durable calls; delete it later with spawn --prune", o.Name)
 	}
 	return nil
 }

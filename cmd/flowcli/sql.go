@@ -92,7 +92,7 @@ func (c *cli) showRows(found *messages.SelectResponse) error {
 	for _, row := range found.Rows {
 		var values []json.RawMessage
 		if err := json.Unmarshal([]byte(row), &values); err != nil {
-			return fmt.Errorf("read a row: %w", err)
+			return fmt.Errorf("cannot read a row: %w", err)
 		}
 		object, cells := document.Object{}, make([]string, len(values))
 		for i, v := range values {

@@ -25,7 +25,7 @@ import (
 
 // newRepository returns the commands for stored repositories. addGrammar adds those for the rules.
 func newRepository(c *cli) *cobra.Command {
-	return verbOf("repository", "Manage repository rules and the code that the network stores",
+	return verbOf("repository", "Manage which git repositories are allowed, and the repositories stored in the network",
 		`Manage git repositories. Some commands edit the rules that allow or deny repositories. Others
 work on repositories that are stored in the network itself.
 
@@ -55,7 +55,7 @@ func repositoryReader(net *client.Client) storedrepo.Reader {
 
 func newStoredRepositories(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use: "stored", Short: "List the repositories that the network stores", Example: "flowcli repository stored", Args: noArguments,
+		Use: "stored", Short: "List the git repositories that are stored in the network itself", Example: "flowcli repository stored", Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			net, err := c.connectToLook()
 			if err != nil {
@@ -80,7 +80,7 @@ func newStoredRepositories(c *cli) *cobra.Command {
 
 func newCommitFiles(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "commit NAME FILE...", Short: "Commit files to a stored repository",
+		Use: "commit NAME FILE...", Short: "Commit files to a git repository that is stored in the network",
 		Long: `Commit text files to a stored repository (cluster:NAME), and print the commit's hash. The
 repository is created if it does not exist.
 
@@ -145,7 +145,7 @@ func readSourceFiles(paths []string) (map[string]*messages.SourceFile, error) {
 
 func newExportRepository(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use: "export NAME DIR", Short: "Write a stored repository to a directory, as a git repository",
+		Use: "export NAME DIR", Short: "Export a git repository from the network to a local directory",
 		Long: `Write a stored repository (cluster:NAME) to a new or empty directory, as a git repository
 with the branch main. The commits keep their hashes, so you can push them to a git host
 and still roll back to any of them. The command needs git.`,
@@ -210,7 +210,7 @@ func writeLooseObject(objects string, o storedrepo.Object) error {
 
 func newDropRepository(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use: "drop NAME", Short: "Delete a stored repository with all of its commits",
+		Use: "drop NAME", Short: "Delete a git repository that is stored in the network, with all of its commits",
 		Long: `Permanently delete a stored repository (cluster:NAME) with all of its commits. The command
 fails if a processor uses the repository. To keep a copy, first run "flowcli repository export".`,
 		Example: "flowcli repository drop greet", Args: operands(1, 1),

@@ -43,7 +43,7 @@ flowcli task cancel --text "order 17" --since 1h`,
 		case call.Stalled != "":
 			c.notef("call %s is stalled, so it cannot handle the cancellation yet; use --force to end it now", call.Id)
 		case !hasEnded(call) && call.Kind.Durable():
-			c.notef("call %s was asked to cancel, and ends after its compensation; use --force to end it now", call.Id)
+			c.notef("call %s was asked to cancel, and ends after it has cleaned up; use --force to end it now", call.Id)
 		default:
 			c.notef("call %s is %s", call.Id, stateOf(call))
 		}

@@ -145,7 +145,7 @@ func newTokenRevoke(c *cli) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.String("user", "", "user whose tokens to revoke (use with --all)")
-	all := flags.Bool("all", false, "revoke all tokens of the user named by --user, including any that are being created at the same time")
+	all := flags.Bool("all", false, "revoke all tokens of the user specified with --user")
 	argv.Short(flags, "user", "u")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		user := flags.Lookup("user").Value.String()

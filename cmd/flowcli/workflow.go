@@ -131,7 +131,7 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 			request.Data = &list
 		}
 		if request.Data != nil && ignoresInput(text) {
-			c.notef("%s the input is unused, because the workflow's first part sets its own (over, tuples or input: false)", c.paint(c.err, yellow, "Warning:"))
+			c.notef("%s the input is unused, because the workflow's first part sets its own input (over, tuples or input: false)", c.paint(c.err, yellow, "Warning:"))
 		}
 		if *dry {
 			return c.checkWorkflow(cmd.Context(), request)

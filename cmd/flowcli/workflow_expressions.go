@@ -32,9 +32,9 @@ flowcli workflow eval --template 'Order {{ item.id }}' --run last --path 1.0`,
 		Args: atMostOne,
 	}
 	run := cmd.Flags().String("run", "", `ID of a workflow whose input and results the expression can read, or "last" for your most recent one`)
-	path := cmd.Flags().String("path", "", "with --run, evaluate the expression at the workflow part with this path, such as 1.0; that part supplies the variables \"prev\" and \"item\"")
+	path := cmd.Flags().String("path", "", "with --run, take the variables \"prev\" and \"item\" from the workflow step at this path, such as 1.0")
 	template := cmd.Flags().Bool("template", false, "treat EXPRESSION as a text template, and replace each {{ EXPR }} in it with its value")
-	data := defineData(cmd, "input for the expression, which can read it as the variable \"input\" or \"prev\"; pass JSON, a Python literal or text; use '-' to read it from stdin")
+	data := defineData(cmd, "value of the variables \"input\" and \"prev\" in the expression, as JSON, a Python literal or text; use '-' to read it from stdin")
 	c.register(cmd, "run", cobra.NoFileCompletions)
 	c.register(cmd, "path", cobra.NoFileCompletions)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

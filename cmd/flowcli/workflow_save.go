@@ -22,7 +22,7 @@ const savedFunction = "workflow"
 func newWorkflowSave(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
-		Short: "Save a workflow as a named socket",
+		Short: "Save a workflow so that it can be run by name",
 		Long: `Save a workflow file as a named socket. You can then start it like any other socket,
 with "flowcli run", a schedule, a plug or a queue. The socket's only argument is the
 workflow's input.

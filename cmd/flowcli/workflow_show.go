@@ -38,7 +38,7 @@ flowcli workflow show nightly > nightly.yaml`,
 	path := cmd.Flags().String("path", "", "show only the workflow part with this path, such as 1.4711; to see the paths of all parts, run the command without --path")
 	c.register(cmd, "path", cobra.NoFileCompletions)
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error { return c.showPart(cmd.Context(), id, *path) })
-	cmd.Args = oneAnd("a part is named with --path %s")
+	cmd.Args = oneAnd("to select a part of the workflow, use --path %s")
 	byID := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && *path == "" && !cmd.Flag("socket").Changed {
@@ -78,7 +78,7 @@ func (c *cli) showPart(ctx context.Context, id, path string) error {
 	call, _ := net.GetCall(ctx, id, false) // the next request reports any error
 	switch {
 	case call.GetKind().Durable() && path != "":
-		return messages.Errorf(messages.Invalid, "show", "call "+id, "--path selects a part of a workflow, but this is a call of a durable function").WithHint("to show one of its calls, run: flowcli task show ID")
+		return messages.Errorf(messages.Invalid, "show", "call "+id, "cannot use --path: this is a call of a durable function, not a workflow").WithHint("to show one of its calls, run: flowcli task show ID")
 	case call.GetKind().Durable():
 		return c.showJournal(ctx, net, id)
 	}

@@ -125,7 +125,7 @@ flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "
 	}
 	flags := cmd.Flags()
 	refuse := flags.String("refuse", "", "reject the event with this reason; the workflow part that is waiting for the event then fails")
-	path := flags.String("path", "", "path of the workflow part to answer, as printed by \"flowcli workflow show\"; use this if several parts are waiting for the same event")
+	path := flags.String("path", "", "path of the step to answer, if several steps are waiting for the same event; \"flowcli workflow show\" lists the paths")
 	argv.Short(flags, "path", "p")
 	target := c.defineAnswerTarget(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -195,7 +195,7 @@ example to undo earlier work.`,
 flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '"b.csv"' --wait`,
 	}
 	flags := cmd.Flags()
-	from := flags.String("from", "", `where to start the rerun: the path of a workflow part, or "root" to rerun everything; for a durable function, pass the number of a turn (an entry in its history); "flowcli workflow show" lists the paths and turns`)
+	from := flags.String("from", "", `where to start the rerun: the path of a workflow part, or "root" for the beginning; for a durable function, the number of an entry (turn) in its history; "flowcli workflow show" lists both`)
 	data := defineData(cmd, "new input for the workflow part at which the rerun starts (see --from); use '-' to read it from stdin")
 	same := flags.Bool("same-code", false, "run the same code as the original run instead of the current code")
 	wait := flags.Bool("wait", false, "wait for completion and print the result")

@@ -101,7 +101,7 @@ func (s settings) apply(file string, name, value *yaml.Node) error {
 		texts = []string{}
 		for _, item := range value.Content {
 			if item.Kind != yaml.ScalarNode {
-				return fmt.Errorf("%s: each item must be a plain value", name.Value)
+				return fmt.Errorf("%s: each list item must be a single value, not a list or a mapping", name.Value)
 			}
 			texts = append(texts, item.Value)
 		}

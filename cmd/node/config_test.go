@@ -49,11 +49,11 @@ func TestInvalidConfigFileIsReported(t *testing.T) {
 		"port: [1, 2]":                    "port: must be a single value",
 		"just text":                       "must be a YAML mapping of settings to values",
 		"version: true":                   `unknown setting "version"`,
-		"name: a\nport: 022100":           "line 2: port 022100: a leading zero",
+		"name: a\nport: 022100":           "line 2: port 022100: ambiguous number",
 		"port: 1\n---\ncpus: 2":           "line 2: the file has more than one document",
 		"port: 1\nport: 2":                "line 2: duplicate key port",
 		"log_store: wal\nlog-store: bolt": "line 2: duplicate key log-store",
-		"name: &a x\nhost: [*a]":          "line 2: host: each item must be a plain value",
+		"name: &a x\nhost: [*a]":          "line 2: host: each list item must be a single value, not a list or a mapping",
 		"data: ~joe/flow":                 "line 1: data ~joe/flow: cannot expand ~joe",
 		"a: b: c":                         "mapping values are not allowed",
 	} {

@@ -38,7 +38,7 @@ func restoreData(args []string, env func(string) (string, bool)) int {
 	f.StringVar(&o.Dir, "data", "", "data `directory` to create; it must be empty or not exist")
 	f.StringVar(&o.Name, "name", "", "`name` of the node (default: the name of the node that created the backup)")
 	at := f.String("at", "", "`time` to restore to, in UTC unless it has an offset, such as 2026-12-20 03:00 or 2026-12-20T03:00:05+01:00 (default: the latest available)")
-	f.BoolVar(&o.AllowLostBlobs, "allow-lost-blobs", false, "restore even if the backup's blobs folder lacks files, and list the calls that use them")
+	f.BoolVar(&o.AllowLostBlobs, "allow-lost-blobs", false, "restore even if files are missing from the backup's blobs folder, and list the affected calls")
 	if code, done := parseCommand("restore", restoreHelp, f, args, env, 1); done {
 		return code
 	}
@@ -106,7 +106,7 @@ func restoreFile(name string, o restore.Options) (restore.Restored, error) {
 		return restore.File(name, o)
 	}
 	if !o.At.IsZero() {
-		return restore.Restored{}, errors.New("--at cannot be used with a backup from stdin, because --at also needs the backup's log of later changes. Pass the path of the backup directory or file instead")
+		return restore.Restored{}, errors.New("--at cannot be used with a backup from stdin; pass the path of the backup directory or file instead")
 	}
 	return restore.Restore(os.Stdin, o)
 }

@@ -45,7 +45,7 @@ var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]`)
 
 func (d decimal) Set(text string) error {
 	if leadingZero.MatchString(text) {
-		return valueError("a leading zero can mean octal or decimal; write the number without it")
+		return valueError("ambiguous number: a leading zero can mean octal or decimal; write the number without it")
 	}
 	return d.Value.Set(text)
 }

@@ -66,7 +66,7 @@ func printFleet(small, large fleet.Result) (missed error) {
 	for _, target := range fleet.Targets(small, large) {
 		verdict := "met"
 		if !target.Met() {
-			verdict, missed = "MISSED", errors.New("a target was missed")
+			verdict, missed = "MISSED", errors.New("the simulation did not meet a performance target")
 		}
 		fmt.Fprintf(table, "%s\t%.2f\t%g\t%s\n", target.Name, target.Value, target.Limit, verdict)
 	}

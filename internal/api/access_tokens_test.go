@@ -144,9 +144,9 @@ func TestCredentialsExpireWithTheTokenThatCreatedThem(t *testing.T) {
 	created := s.answers(tokenOf("admin"), "Access/AddToken", `{"lifetime": 1800000}`, 200, "")
 	short, ends := member(created, "token"), member(created, "ends")
 	for _, request := range []string{`{"lifetime": -1}`, anHour, `{"user": "none", "lifetime": -1}`} {
-		s.answers(short, "Access/AddToken", request, 403, "cannot outlast your own token")
+		s.answers(short, "Access/AddToken", request, 403, "cannot exceed that of your own token")
 	}
-	s.answers(short, "Access/Invite", anHour, 403, "cannot outlast your own token")
+	s.answers(short, "Access/Invite", anHour, 403, "cannot exceed that of your own token")
 	s.answers(short, "Access/Invite", `{}`, 200, `"invite":"`+ends)
 	s.answers(short, "Access/AddToken", `{"lifetime": 60000}`, 200, "")
 

@@ -122,7 +122,7 @@ func TestDelayedCallsWaitAndInvalidDelaysAreRejected(t *testing.T) {
 		`"delay": 1, "not_before": 1`:         "not both",
 		`"delay": "9000000000000000000"`:      "10 years",
 		`"not_before": "9000000000000000000"`: "10 years",
-		`"delay": 1, "to_gate": true`:         "gate",
+		`"delay": 1, "to_gate": true`:         "arguments one at a time",
 	} {
 		s.expect("Tasks/Submit", `{"socket": "shop.export", "named": {"tenant": "1"}, `+fields+`}`, 400, reason)
 	}

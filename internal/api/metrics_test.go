@@ -104,7 +104,7 @@ func TestInvalidMetricsRequestsNameTheCause(t *testing.T) {
 		`{"until": "9223372036854775807"}`:                      "until must be a time",
 		`{"busiest": 101}`:                                      "between 0 and 100",
 		`{"busiest": 1, "sockets": ["any"]}`:                    "cannot be used together",
-		`{"sockets": [` + strings.Repeat(`"a",`, 200) + `"a"]}`: "too many sockets: 201 (limit 200)",
+		`{"sockets": [` + strings.Repeat(`"a",`, 200) + `"a"]}`: "too many sockets in the request: 201 (limit 200)",
 	} {
 		if status, _, text := s.Post("Metrics/Query", request); status/100 != 4 || !strings.Contains(text, want) {
 			t.Errorf("%.50s: got %d %s, want %q", request, status, text, want)

@@ -121,14 +121,14 @@ func TestOIDCLoginFollowsTheGroups(t *testing.T) {
 		t.Errorf("got %v with the roles %v", session, roles)
 	}
 	apiToken := succeeds(p.guarded, "Access/AddToken", `{"lifetime": -1}`, session.Token, &messages.Credential{}).Token
-	fails(p.guarded, "Access/AddToken", `{"lifetime": -1, "user": "admin"}`, session.Token, "cannot outlast")
+	fails(p.guarded, "Access/AddToken", `{"lifetime": -1, "user": "admin"}`, session.Token, "lifetime is too long")
 
 	if again := p.logIn(claims{"groups": "staff", "preferred_username": "renamed"}); again.User != session.User || !slices.Equal(p.rolesOf(apiToken), []string{"viewer"}) {
 		t.Errorf("the second login is of %s, and the API token has the roles %v", again.User, p.rolesOf(apiToken))
 	}
-	fails(p.guarded, "Access/LoginOIDC", p.authorize(claims{"groups": []string{"others"}}), "", "none of your groups has a role")
+	fails(p.guarded, "Access/LoginOIDC", p.authorize(claims{"groups": []string{"others"}}), "", "none of your groups at the identity provider has a role")
 	fails(p.guarded, "Access/WhoAmI", `{}`, apiToken, "revoked")
-	fails(p.guarded, "Access/LoginOIDC", p.authorize(claims{"sub": "2", "preferred_username": "bob", "groups": nil}), "", "none of your groups has a role")
+	fails(p.guarded, "Access/LoginOIDC", p.authorize(claims{"sub": "2", "preferred_username": "bob", "groups": nil}), "", "none of your groups at the identity provider has a role")
 	fails(p.guarded, "Objects/Get", `{"kind": "KIND_USER", "name": "oidc:bob"}`, tokenOf("admin"), "not_found")
 }
 

@@ -48,7 +48,7 @@ func (p *paths) refuseType(w http.ResponseWriter, r *http.Request, procedure str
 }
 
 func refuseLarge(writer *connect.ErrorWriter, w http.ResponseWriter, r *http.Request, procedure string) {
-	large := messages.Errorf(messages.Invalid, "serve", procedure, "data over the limit: the request has %d bytes (limit %d, or %d MiB)", r.ContentLength, MaxMessage, MaxMessage>>20)
+	large := messages.Errorf(messages.Invalid, "serve", procedure, "the request is too large: %d bytes (limit %d, or %d MiB)", r.ContentLength, MaxMessage, MaxMessage>>20)
 	_ = writer.Write(w, r, rpc.ConnectError(r.URL.Path, large.Info())) // the client has gone
 }
 

@@ -55,7 +55,7 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Log
 	go func() { served <- server.Serve(connected) }()
 	select {
 	case err := <-served:
-		return fmt.Errorf("serve API on %s: %w", listener.Addr(), err)
+		return fmt.Errorf("cannot serve API on %s: %w", listener.Addr(), err)
 	case <-ctx.Done():
 	}
 	stop(rpc.ErrStopping)
@@ -68,7 +68,7 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Log
 	}
 	<-served // http.ErrServerClosed
 	if err != nil {
-		return fmt.Errorf("stop API on %s: %w", listener.Addr(), err)
+		return fmt.Errorf("cannot stop API on %s: %w", listener.Addr(), err)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func LogOf(backup string) string { return strings.TrimSuffix(backup, Suffix) + L
 // AppendPiece writes one segment of a log.
 func AppendPiece(to io.Writer, piece []byte) error {
 	if len(piece) > math.MaxUint32 {
-		return fmt.Errorf("write backup log: segment is too large: %d bytes", len(piece))
+		return fmt.Errorf("cannot write backup log: segment is too large: %d bytes", len(piece))
 	}
 	head := binary.BigEndian.AppendUint32(make([]byte, 0, 8+len(piece)), uint32(len(piece)))
 	_, err := to.Write(append(binary.BigEndian.AppendUint32(head, ^uint32(len(piece))), piece...))
@@ -46,11 +46,11 @@ func Pieces(log io.Reader, take func(*Reader) (more bool, err error)) error {
 		if _, err := io.ReadFull(log, head[:]); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("read backup log: %w", err)
+			return fmt.Errorf("cannot read backup log: %w", err)
 		}
 		n := binary.BigEndian.Uint32(head[:])
 		if n != ^binary.BigEndian.Uint32(head[4:]) {
-			return fmt.Errorf("read backup log: invalid segment length: %w", ErrDamaged)
+			return fmt.Errorf("cannot read backup log: invalid segment length: %w", ErrDamaged)
 		}
 		length := int64(n)
 		piece := &countingReader{from: io.LimitReader(log, length)}
@@ -61,7 +61,7 @@ func Pieces(log io.Reader, take func(*Reader) (more bool, err error)) error {
 			r.Close()
 		}
 		if _, rest := io.Copy(io.Discard, piece); rest != nil {
-			return fmt.Errorf("read backup log: %w", rest)
+			return fmt.Errorf("cannot read backup log: %w", rest)
 		}
 		if piece.n < length {
 			return nil

@@ -50,7 +50,7 @@ func readHeader(from *bufio.Reader) (h Header, line []byte, err error) {
 	for len(line) == 0 || line[len(line)-1] != '\n' {
 		b, err := from.ReadByte()
 		if err != nil && !errors.Is(err, io.EOF) {
-			return h, nil, fmt.Errorf("read backup: %w", err)
+			return h, nil, fmt.Errorf("cannot read backup: %w", err)
 		}
 		if line = append(line, b); err != nil || len(line) > maxHeader || len(line) <= len(Magic) && b != Magic[len(line)-1] && b != BlobMagic[len(line)-1] {
 			return h, nil, headerError(line)
@@ -66,7 +66,7 @@ func readHeader(from *bufio.Reader) (h Header, line []byte, err error) {
 // headerError returns the error for a file without a valid header.
 func headerError(line []byte) error {
 	if bytes.HasPrefix(line, []byte(Magic[:len(Magic)-2])) {
-		return fmt.Errorf("read backup: this version (%s) cannot read the header: %w", messages.Version, ErrDamaged)
+		return fmt.Errorf("cannot read backup: this version (%s) cannot read the header: %w", messages.Version, ErrDamaged)
 	}
 	return messages.Errorf(messages.Invalid, "read backup", "", "the file is not a backup: it does not begin with %q", Magic)
 }
@@ -109,11 +109,11 @@ func (s *source) Read(b []byte) (int, error) {
 func (r *Reader) fault(err error) error {
 	switch {
 	case r.source.err != nil:
-		return fmt.Errorf("read backup: %w", r.source.err)
+		return fmt.Errorf("cannot read backup: %w", r.source.err)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("read backup: the file is truncated: %w", ErrDamaged)
+		return fmt.Errorf("cannot read backup: the file is truncated: %w", ErrDamaged)
 	}
-	return fmt.Errorf("read backup: %v: %w", err, ErrDamaged)
+	return fmt.Errorf("cannot read backup: %v: %w", err, ErrDamaged)
 }
 
 // record reads a record of any kind. It returns io.EOF after a valid checksum.
@@ -127,7 +127,7 @@ func (r *Reader) record() (kind, messages.GroupID, []byte, error) {
 	}
 	k, group, n := kind(head[0]), messages.GroupID(binary.BigEndian.Uint32(head[1:])), binary.BigEndian.Uint32(head[5:])
 	if n > maxPayload || int(group) >= r.Header.Groups {
-		return 0, 0, nil, fmt.Errorf("read backup: invalid record of %d bytes for group %d: %w", n, group, ErrDamaged)
+		return 0, 0, nil, fmt.Errorf("cannot read backup: invalid record of %d bytes for group %d: %w", n, group, ErrDamaged)
 	}
 	payload := make([]byte, n)
 	if _, err := io.ReadFull(r.from, payload); err != nil {
@@ -156,17 +156,17 @@ func (r *Reader) Next() (Record, error) {
 		number := func(i int) uint64 { return binary.BigEndian.Uint64(payload[i:]) }
 		return Record{Group: group, Entry: &Entry{Index: number(0), Term: number(8), Digested: payload[16] == 1, Digest: number(17), Data: payload[entryHead:]}}, nil
 	}
-	return Record{}, fmt.Errorf("read backup: invalid record of kind %q: %w", byte(k), ErrDamaged)
+	return Record{}, fmt.Errorf("cannot read backup: invalid record of kind %q: %w", byte(k), ErrDamaged)
 }
 
 // end verifies the checksum and that no data follows it.
 func (r *Reader) end(sum []byte) error {
 	if !bytes.Equal(sum, r.sum.Sum(nil)) {
-		return fmt.Errorf("read backup: checksum mismatch: %w", ErrDamaged)
+		return fmt.Errorf("cannot read backup: checksum mismatch: %w", ErrDamaged)
 	}
 	switch n, err := io.ReadFull(r.from, make([]byte, 1)); {
 	case n > 0:
-		return fmt.Errorf("read backup: unexpected data after the checksum: %w", ErrDamaged)
+		return fmt.Errorf("cannot read backup: unexpected data after the checksum: %w", ErrDamaged)
 	case !errors.Is(err, io.EOF):
 		return r.fault(err)
 	}

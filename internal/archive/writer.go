@@ -54,7 +54,7 @@ func (w *Writer) record(k kind, group messages.GroupID, payload ...[]byte) error
 		n += len(p)
 	}
 	if n > maxPayload {
-		return fmt.Errorf("write backup: record is too large: %d bytes (limit %d)", n, maxPayload)
+		return fmt.Errorf("cannot write backup: record is too large: %d bytes (limit %d)", n, maxPayload)
 	}
 	w.head = binary.BigEndian.AppendUint32(append(w.head[:0], byte(k)), uint32(group))
 	w.head = binary.BigEndian.AppendUint32(w.head, uint32(n))

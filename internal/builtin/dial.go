@@ -32,7 +32,7 @@ func checkAddress(network, address string) error {
 	if to, err := netip.ParseAddrPort(address); err == nil && strings.HasPrefix(network, "tcp") && !isLocal(to.Addr()) {
 		return nil
 	}
-	return forbiddenf("cannot connect to %s: only a connection that an admin created can use loopback and link-local addresses, or Unix sockets", address)
+	return forbiddenf("cannot connect to %s: loopback addresses, link-local addresses and Unix sockets are allowed only if an admin created the connection", address)
 }
 
 func isLocal(ip netip.Addr) bool {

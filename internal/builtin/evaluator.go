@@ -94,10 +94,10 @@ func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables ma
 	case exited:
 		return nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
 	case err != nil:
-		return nil, fmt.Errorf("start the evaluator: %w", err)
+		return nil, fmt.Errorf("cannot start the evaluator: %w", err)
 	}
 	if err := json.Unmarshal(out, &response); err != nil {
-		return nil, fmt.Errorf("read the evaluator's response: %w", err)
+		return nil, fmt.Errorf("cannot read the evaluator's response: %w", err)
 	}
 	if response.Failed != nil {
 		return nil, response.Failed
@@ -111,7 +111,7 @@ func servePreview(in io.Reader, out io.Writer) error {
 		return err
 	}
 	if request.Program == nil {
-		return errors.New("the request has no expression")
+		return errors.New("nothing to evaluate: the request has no expression")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), evaluationTimeout)
 	defer cancel()

@@ -159,7 +159,7 @@ func (r *runner) run(ctx context.Context, body []byte) ([]byte, error) {
 	c.generator = r
 	f := r.functions[c.function]
 	if f == nil {
-		return nil, invalidf("this source has no function %s", c.function)
+		return nil, invalidf("this built-in module has no function %s", c.function)
 	}
 	value, err := f(ctx, c)
 	if text, encoded := value.(json.RawMessage); encoded || err != nil {
@@ -194,7 +194,7 @@ func encode(value any) ([]byte, error) {
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(value); err != nil {
-		return nil, invalidf("the result has no JSON form: %v", err)
+		return nil, invalidf("the result cannot be encoded as JSON: %v", err)
 	}
 	if text.Len() > messages.MaxValue {
 		return nil, tooLargef("the result is too large: %d bytes as JSON (limit %d)", text.Len(), messages.MaxValue)

@@ -20,7 +20,7 @@ func Dir() (string, error) {
 		}
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("create the node discovery directory: %w", err)
+		return "", fmt.Errorf("cannot create the node discovery directory: %w", err)
 	}
 	return dir, private(dir)
 }
@@ -29,16 +29,16 @@ func Dir() (string, error) {
 func private(dir string) error {
 	i, err := os.Lstat(dir)
 	if err != nil {
-		return fmt.Errorf("discover local nodes: %w", err)
+		return fmt.Errorf("cannot discover local nodes: %w", err)
 	}
 	if !i.IsDir() {
-		return fmt.Errorf("discover local nodes: %s is not a directory", dir)
+		return fmt.Errorf("cannot discover local nodes: %s is not a directory", dir)
 	}
 	if uid, known := ownerOf(i); known && uid != os.Getuid() {
-		return fmt.Errorf("discover local nodes: directory %s is owned by uid %d; remove it, or set XDG_RUNTIME_DIR", dir, uid)
+		return fmt.Errorf("cannot discover local nodes: directory %s is owned by uid %d; remove it, or set XDG_RUNTIME_DIR", dir, uid)
 	}
 	if i.Mode().Perm()&0o077 != 0 {
-		return fmt.Errorf("discover local nodes: directory %s is accessible to other users; run chmod 700 on it", dir)
+		return fmt.Errorf("cannot discover local nodes: directory %s is accessible to other users; run chmod 700 on it", dir)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func Live(dir string) ([]Entry, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("discover local nodes: %w", err)
+		return nil, fmt.Errorf("cannot discover local nodes: %w", err)
 	}
 	var live []Entry
 	for _, f := range files {

@@ -56,7 +56,7 @@ func lockWaiting(ctx context.Context, path string) (*os.File, error) {
 		case <-patience:
 			return nil, fmt.Errorf("cannot acquire lock %s: still held by %s after %v; stop that process if it is stuck", path, Holder(path), lockPatience)
 		case <-ctx.Done():
-			return nil, fmt.Errorf("acquire lock %s: %w", path, ctx.Err())
+			return nil, fmt.Errorf("cannot acquire lock %s: %w", path, ctx.Err())
 		}
 	}
 }

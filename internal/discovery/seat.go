@@ -123,7 +123,7 @@ func (s *Seat) Update(change func(*Entry)) error {
 	change(&e)
 	e.Slot, e.Node = s.entry.Slot, s.entry.Node
 	if err := e.write(s.dir); err != nil {
-		return fmt.Errorf("announce this node to other local nodes: %w", err)
+		return fmt.Errorf("cannot announce this node to other local nodes: %w", err)
 	}
 	s.entry = e
 	return nil
@@ -147,7 +147,7 @@ func (s *Seat) Neighbours() ([]Entry, error) {
 func (s *Seat) Claim(ctx context.Context) (bool, error) {
 	held, err := lockWaiting(ctx, filepath.Join(s.dir, gate))
 	if err != nil {
-		return false, fmt.Errorf("acquire the lock for bootstrapping the network: %w", err)
+		return false, fmt.Errorf("cannot acquire the lock for bootstrapping the network: %w", err)
 	}
 	defer held.Close()
 	others, err := s.Others()

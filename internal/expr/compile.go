@@ -181,7 +181,7 @@ func typeReason(message string) string {
 	return message
 }
 
-const convertHint = "to calculate with a whole and a decimal number, convert the whole one with double()"
+const convertHint = "to combine an integer with a decimal number, convert the integer with double()"
 
 // reader finds the variables that an expression reads.
 type reader struct {
@@ -200,7 +200,7 @@ func (r *reader) walk(e ast.Expr, bound []string) {
 			return
 		case varRun:
 			if field != "id" {
-				r.reject(at.errorf("run has no field %q; its only field is id", field))
+				r.reject(at.errorf("the variable \"run\" has no field %q; its only field is \"id\"", field))
 			}
 			return
 		}
@@ -227,7 +227,7 @@ func (r *reader) variable(e ast.Expr) {
 	case tree.VarInput, tree.VarPrev, tree.VarItem:
 		r.uses = append(r.uses, tree.Use{Name: name, Line: at.line, Column: at.column})
 	case varSteps:
-		r.reject(at.errorf(`steps must be followed by the name of a step, as in steps.orders or steps["load-orders"]`))
+		r.reject(at.errorf(`the variable "steps" must be followed by the name of a step, as in steps.orders or steps["load-orders"]`))
 	}
 }
 

@@ -47,7 +47,7 @@ func TestResults(t *testing.T) {
 
 func TestFailuresNameTheirCause(t *testing.T) {
 	for _, c := range []struct{ key, text, prev, want string }{
-		{"value", "prev * 1.5", "1", "column 6: the operation does not apply to values of these types; to calculate with a whole and a decimal number, convert the whole one with double()"},
+		{"value", "prev * 1.5", "1", "column 6: the operation does not apply to values of these types; to combine an integer with a decimal number, convert the integer with double()"},
 		{"value", "1 * 1.5", "1", "double()"},
 		{"value", "'/orders/' + prev", "1", "string()"},
 		{"value", "prev.rows.map(r, r)", "{}", "column 5: no such key: rows"},

@@ -20,7 +20,7 @@ var accountFields = []string{"processor.privileges", secretFilesField, repositor
 // KnowsAccounts returns an error below LevelAccounts, where older nodes would ignore the change.
 func KnowsAccounts(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelAccounts {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but this operation needs level %d", level, messages.LevelAccounts).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelAccounts).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
@@ -94,7 +94,7 @@ func (c *change) stillAllowed(m proto.Message) *messages.Error {
 	user := named(c, messages.Kind_KIND_USER, by.User)
 	changed := func(role string) bool { return named(c, messages.Kind_KIND_ROLE, role).GetVersion() > by.Checked }
 	if named(c, messages.Kind_KIND_TOKEN, by.Token) == nil || user == nil || user.Version > by.Checked || slices.ContainsFunc(user.GetUser().Roles, changed) {
-		return messages.Errorf(messages.Unavailable, "change the model", "", "the permissions of %s changed while the request was in flight", by.User).WithHint("retry the request")
+		return messages.Errorf(messages.Unavailable, "change the configuration", "", "the permissions of %s changed while the request was in flight", by.User).WithHint("retry the request")
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func (c *change) trimAudit() {
 func decodeAudited(key, value []byte) *messages.Audited {
 	r := new(messages.Audited)
 	if err := proto.Unmarshal(value, r); err != nil {
-		panic(fmt.Sprintf("model: the record at %q is malformed: %v", key, err))
+		panic(fmt.Sprintf("corrupt metadata: the record at %q is malformed: %v", key, err))
 	}
 	return r
 }

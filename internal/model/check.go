@@ -19,14 +19,14 @@ func Check(view kv.View) error {
 	id, partitions, founded := Network(view)
 	if !founded {
 		if below := keysBelow(view, []byte("m/")); len(below) > 0 {
-			return fmt.Errorf("check model: no network has been created, but the key m/%s exists", below[0])
+			return fmt.Errorf("invalid metadata: no network has been created, but the key m/%s exists", below[0])
 		}
 		return nil
 	}
 	k := checker{view: view, partitions: partitions}
 	for _, check := range []func() error{k.objects, k.names, k.referrers, k.placed, k.stagings, k.histories, k.groups, k.removed, k.configurations, k.disappearances, k.levels, k.bindings, k.counts, k.expiries, k.storedRepositories, k.apps, k.workerNodes, k.indexes, k.targets} {
 		if err := check(); err != nil {
-			return fmt.Errorf("check model of network %s: %w", id, err)
+			return fmt.Errorf("invalid metadata in network %s: %w", id, err)
 		}
 	}
 	return nil
@@ -46,7 +46,7 @@ func (k checker) objects() error {
 			return fmt.Errorf("%s %s is stored under the wrong key %s", o.Kind.Word(), o.Id, key)
 		}
 		if named, _ := k.view.Get(nameKey(o.Kind, indexName(k.view, o))); string(named) != o.Id {
-			return fmt.Errorf("%s %s: the name index maps its name %s to a different ID, %q", o.Kind.Word(), o.Id, o.Name, named)
+			return fmt.Errorf("the name index is wrong for %s %s: it maps the name %s to a different ID, %q", o.Kind.Word(), o.Id, o.Name, named)
 		}
 		for _, to := range references(o) {
 			if load(k.view, to.kind, to.id) == nil {
@@ -98,7 +98,7 @@ func (k checker) referrers() error {
 		part := strings.Split(below, pathSeparator)
 		from := load(k.view, kindOf(part[2]), part[3])
 		if from == nil || !slices.Contains(references(from), reference{kindOf(part[0]), part[1]}) {
-			return fmt.Errorf("the reference index has the entry %s, but no object has that reference", below)
+			return fmt.Errorf("stale entry %s in the reference index: no object has that reference", below)
 		}
 	}
 	return nil
@@ -135,7 +135,7 @@ func (k checker) placed() error {
 			placed += int(d.GetDeployment().Cpus)
 		}
 		if placed != wantedSlots(o) || o.GetProcessor().Shortfall < 0 {
-			return fmt.Errorf("processor %s requests %d slots, but its placed and unplaced slots add up to %d", o.Name, wantedSlots(o), placed)
+			return fmt.Errorf("slot count mismatch: processor %s requests %d slots, but its assigned and unassigned slots add up to %d", o.Name, wantedSlots(o), placed)
 		}
 	}
 	return nil
@@ -151,7 +151,7 @@ func (k checker) stagings() error {
 	}
 	for _, o := range all(k.view, messages.Kind_KIND_PROCESSOR) {
 		if p := o.GetProcessor(); p.Serving != nil && (!p.Proven || sameCode(p.Serving, codeOf(p))) {
-			return fmt.Errorf("processor %s has an invalid update from commit %s to %s: the old code must have started, and must differ from the new code (started: %t)", o.Name, p.Serving.Commit, p.ResolvedCommit, p.Proven)
+			return fmt.Errorf("invalid code update of processor %s from commit %s to %s: the code is unchanged, or the old code never started (started: %t)", o.Name, p.Serving.Commit, p.ResolvedCommit, p.Proven)
 		}
 	}
 	return nil
@@ -161,20 +161,20 @@ func (k checker) stagings() error {
 func (k checker) groups() error {
 	placements := Groups(k.view)
 	if partitions := k.partitions + PendingPartitions(k.view); len(placements) != int(partitions)+1 {
-		return fmt.Errorf("the network has %d Raft groups, but needs one for each of its %d partitions and one for metadata", len(placements), partitions)
+		return fmt.Errorf("wrong number of Raft groups: found %d, expected one for each of the %d partitions plus one for metadata", len(placements), partitions)
 	}
 	for i, g := range placements {
 		voters := 0
 		for j, r := range g.Replicas {
 			if slices.ContainsFunc(g.Replicas[:j], func(d *messages.Replica) bool { return d.Node == r.Node }) {
-				return fmt.Errorf("group %d has two replicas on node %s", g.Group, r.Node)
+				return fmt.Errorf("invalid replica placement: Raft group %d has two replicas on node %s", g.Group, r.Node)
 			}
 			if r.Voter {
 				voters++
 			}
 		}
 		if g.Group != uint32(i) || voters%2 == 0 {
-			return fmt.Errorf("group %d is invalid: its list position (%d) must equal its number, and its voter count (%d) must be odd", g.Group, i, voters)
+			return fmt.Errorf("invalid Raft group %d: it is stored at the wrong index (%d), or has an even number of voters (%d)", g.Group, i, voters)
 		}
 	}
 	return nil
@@ -228,7 +228,7 @@ func (k checker) disappearances() error {
 		rest := key[len(disappearing):]
 		to, seq := messages.GroupID(binary.BigEndian.Uint32(rest)), binary.BigEndian.Uint64(rest[4:])
 		if outbox.Acknowledged(k.view, to, seq) {
-			return fmt.Errorf("%s still exists, although group %d has acknowledged its deletion (message %d)", value, to, seq)
+			return fmt.Errorf("%s still exists, although Raft group %d has acknowledged its deletion (message %d)", value, to, seq)
 		}
 		waiting = append(waiting, string(value))
 	}

@@ -20,7 +20,7 @@ const (
 // KnowsDemand returns an error while the network can have nodes that would ignore -w auto and quotas.
 func KnowsDemand(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelDemand {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but -w auto, quotas and demand need level %d", level, messages.LevelDemand).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but -w auto, quotas and demand need level %d", level, messages.LevelDemand).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
@@ -140,7 +140,7 @@ func (k checker) targets() error {
 			return fmt.Errorf("processor %s has an autoscaling target of %d, which is out of range for its concurrency setting %s", o.Name, p.Target, p.ConcurrencyText())
 		}
 		if fitting != slots[i] {
-			return fmt.Errorf("processor %s requests %d slots, but its quotas allow %d", o.Name, slots[i], fitting)
+			return fmt.Errorf("processor %s requests %d slots, but its quotas allow only %d", o.Name, slots[i], fitting)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ func Groups(view kv.View) []*messages.GroupPlacement {
 	for k, v := range view.Scan([]byte(groups), kv.PrefixEnd([]byte(groups))) {
 		g := new(messages.GroupPlacement)
 		if err := proto.Unmarshal(v, g); err != nil {
-			panic(fmt.Sprintf("model: the placement at %x is malformed: %v", k, err))
+			panic(fmt.Sprintf("corrupt metadata: the placement at %x is malformed: %v", k, err))
 		}
 		found = append(found, g)
 	}
@@ -61,11 +61,11 @@ func (c *change) placeGroup(m *messages.PlaceGroup) *messages.Error {
 	placements := Groups(c)
 	i := slices.IndexFunc(placements, func(g *messages.GroupPlacement) bool { return g.Group == m.Group })
 	if i < 0 {
-		return messages.Errorf(messages.NotFound, op, subject, "group not found").WithHint("groups are 0 to %d", len(placements)-1)
+		return messages.Errorf(messages.NotFound, op, subject, "Raft group not found").WithHint("valid group numbers are 0 to %d", len(placements)-1)
 	}
 	due := placements[i]
 	if due.Version != m.Expect {
-		return messages.Errorf(messages.Conflict, op, subject, "the group's replica placement was modified concurrently: it is at version %d, not %d", due.Version, m.Expect)
+		return messages.Errorf(messages.Conflict, op, subject, "the Raft group's replica placement was modified concurrently: it is at version %d, not %d", due.Version, m.Expect)
 	}
 	if reason := c.replicasWrong(due, m.Replicas); reason != "" {
 		return messages.Errorf(messages.Invalid, op, subject, "%s", reason)

@@ -52,7 +52,7 @@ func history(view kv.View, processor string, from uint64) (found []*messages.Sta
 	for k, value := range view.Scan(historyKey(processor, from), kv.PrefixEnd(historyPrefix(processor))) {
 		m := new(messages.StatusChange)
 		if err := proto.Unmarshal(value, m); err != nil {
-			panic(fmt.Sprintf("model: the change at %q is malformed: %v", k, err))
+			panic(fmt.Sprintf("corrupt metadata: the change at %q is malformed: %v", k, err))
 		}
 		found = append(found, m)
 	}

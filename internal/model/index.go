@@ -145,12 +145,12 @@ func (k checker) indexes() error {
 	}
 	for _, id := range keysBelow(k.view, []byte(nodeViews)) {
 		if load(k.view, messages.Kind_KIND_NODE, id) == nil {
-			return fmt.Errorf("node %s does not exist, but the version of its configuration view is still stored", id)
+			return fmt.Errorf("stale record: node %s does not exist, but its configuration version is still stored", id)
 		}
 	}
 	for _, id := range keysBelow(k.view, []byte(standbyNodes)) {
 		if load(k.view, messages.Kind_KIND_PROCESSOR, id) == nil {
-			return fmt.Errorf("processor %s does not exist, but has standby nodes", id)
+			return fmt.Errorf("stale record: processor %s does not exist, but standby nodes are still assigned to it", id)
 		}
 	}
 	return nil

@@ -15,7 +15,7 @@ const JoinTokenPurpose = "join token"
 // KnowsRoles returns an error while some servers may not support worker nodes.
 func KnowsRoles(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelRoles {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but worker nodes need level %d", level, messages.LevelRoles).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but worker nodes need level %d", level, messages.LevelRoles).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
@@ -45,7 +45,7 @@ func (c *change) checkJoinToken(op string, o *messages.Object) *messages.Error {
 	case len(t.Sealed) == 0 || len(t.Sealed) > 2*messages.MaxJoinToken || len(t.Fingerprint) != sha256.Size:
 		return messages.Errorf(messages.Invalid, op, o.Name, "the join token's value is missing or malformed")
 	case same != nil:
-		return messages.Errorf(messages.Conflict, op, o.Name, "the join token %s already has this value", same.Name)
+		return messages.Errorf(messages.Conflict, op, o.Name, "duplicate token: the join token %s already has this value", same.Name)
 	case len(all(c, o.Kind)) >= messages.MaxJoinTokens:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "too many join tokens (limit %d)", messages.MaxJoinTokens).WithHint("any number of nodes can share one token")
 	}

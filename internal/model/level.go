@@ -53,7 +53,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	}
 	for _, node := range all(c, messages.Kind_KIND_NODE) {
 		if supported := node.GetNode().FeatureLevel; supported < m.Level && holdsLevel(node) {
-			return messages.Errorf(messages.Conflict, op, o.Name, "node %s (%s) supports feature levels up to %d, not %d", node.Name, node.Status, supported, m.Level).
+			return messages.Errorf(messages.Conflict, op, o.Name, "node %s (%s) is too old: it supports feature levels up to %d, not %d", node.Name, node.Status, supported, m.Level).
 				WithHint("upgrade the node, or delete it if it will not come back")
 		}
 	}
@@ -119,7 +119,7 @@ func (machine Machine) supports(m proto.Message) error {
 func (k checker) levels() error {
 	for _, o := range all(k.view, messages.Kind_KIND_NODE) {
 		if level := FeatureLevel(k.view); o.GetNode().FeatureLevel < level {
-			return fmt.Errorf("node %s supports feature levels up to %d, but the network is at level %d", o.Name, o.GetNode().FeatureLevel, level)
+			return fmt.Errorf("node %s is too old: it supports feature levels up to %d, but the network is at level %d", o.Name, o.GetNode().FeatureLevel, level)
 		}
 	}
 	return nil

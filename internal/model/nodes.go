@@ -204,8 +204,8 @@ func (c *change) nodeRemove(op, name string) *messages.Error {
 	}
 	for _, group := range GroupsInUse(c) {
 		if soleVoter(group, node.Id) {
-			return messages.Errorf(messages.Conflict, op, node.Name, "the node holds the only voting replica of group %d", group.Group).
-				WithHint("start the node again and wait until flowcli network shows that a node can fail")
+			return messages.Errorf(messages.Conflict, op, node.Name, "cannot remove the node: it holds the only voting replica of Raft group %d", group.Group).
+				WithHint("start the node again and wait until flowcli network shows that a node failure can be tolerated")
 		}
 	}
 	c.forget(node)

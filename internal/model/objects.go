@@ -66,7 +66,7 @@ func encode(m proto.Message) []byte {
 func decode(key, value []byte) *messages.Object {
 	o := new(messages.Object)
 	if err := proto.Unmarshal(value, o); err != nil {
-		panic(fmt.Sprintf("model: the object at %s is malformed: %v", key, err))
+		panic(fmt.Sprintf("corrupt metadata: the object at %s is malformed: %v", key, err))
 	}
 	return o
 }

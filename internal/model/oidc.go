@@ -46,7 +46,7 @@ func (c *change) checkOIDC(op string, o *messages.Object, m *messages.Update) *m
 		return nil
 	}
 	if level := FeatureLevel(c); level < messages.LevelOIDC {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "the network is at feature level %d, but OpenID Connect needs level %d", level, messages.LevelOIDC).
+		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but OpenID Connect needs level %d", level, messages.LevelOIDC).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	s := o.GetNetwork().GetOidc()
@@ -129,7 +129,7 @@ func (c *change) recordLogin(m *messages.RecordLogin) *messages.Error {
 
 // NoRole returns the error for a user whose groups have no role.
 func NoRole(settings *messages.OIDCSettings) *messages.Error {
-	return messages.Errorf(messages.Denied, "log in", "", "none of your groups has a role in this network").
+	return messages.Errorf(messages.Denied, "log in", "", "access denied: none of your groups at the identity provider has a role in this network").
 		WithHint("ask an admin to add you to a group, or to check that the ID token has the claim %q", GroupsClaim(settings))
 }
 

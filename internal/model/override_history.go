@@ -76,7 +76,7 @@ func Texts(view kv.View, processor, function string) (found []*messages.Function
 		}
 		text := new(messages.FunctionText)
 		if err := proto.Unmarshal(value, text); err != nil {
-			panic(fmt.Sprintf("model: the text at %q is malformed: %v", key, err))
+			panic(fmt.Sprintf("corrupt metadata: the text at %q is malformed: %v", key, err))
 		}
 		found = append(found, text)
 	}

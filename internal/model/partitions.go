@@ -12,7 +12,7 @@ import (
 // KnowsZones returns an error while the network can have nodes that do not support a flag of LevelZones.
 func KnowsZones(view kv.View, op, subject, flag string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelZones {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but %s needs level %d", level, flag, messages.LevelZones).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but %s needs level %d", level, flag, messages.LevelZones).
 			WithHint("flowcli upgrade check lists the nodes that are older")
 	}
 	return nil
@@ -84,7 +84,7 @@ func (c *change) replaceFounder(node string) {
 func (c *change) openPartition(op string, partition messages.GroupID) *messages.Error {
 	o := network(c)
 	if uint32(partition) != o.GetNetwork().Partitions+1 {
-		return messages.Errorf(messages.Conflict, op, partition.Name(), "partitions must be opened in order, and this one is not next (the last open partition is %d)", o.GetNetwork().Partitions)
+		return messages.Errorf(messages.Conflict, op, partition.Name(), "cannot open this partition yet: partitions must be opened in order (the last open partition is %d)", o.GetNetwork().Partitions)
 	}
 	o.GetNetwork().Partitions++
 	c.save(o)

@@ -28,7 +28,7 @@ func (c *change) checkQuota(op string, o *messages.Object) *messages.Error {
 	case load(c, o.Kind, o.Id) == nil && len(all(c, o.Kind)) >= MaxQuotas:
 		return invalid("too many quotas (limit %d)", MaxQuotas)
 	case len(q.Processors) == 0:
-		return invalid("a quota needs the names of its processors").WithHint("set --processors to names or patterns, such as 'shop*'")
+		return invalid("a quota must specify which processors it applies to").WithHint("set --processors to names or patterns, such as 'shop*'")
 	case len(q.Processors) > maxQuotaPatterns:
 		return invalid("too many processor names: %d (limit %d)", len(q.Processors), maxQuotaPatterns).WithHint("use a pattern, such as 'shop*'")
 	case q.Cpus == 0 && len(q.Resources) == 0:

@@ -82,14 +82,14 @@ func TestQuotaIsSharedByWeight(t *testing.T) {
 func TestInvalidQuotasAreRejected(t *testing.T) {
 	w, every := atLevel(t, messages.LevelDemand), []string{"*"}
 	for reason, q := range map[string]*messages.Quota{
-		"needs the names":           {Cpus: 1},
-		"needs a limit":             {Processors: every},
-		"invalid processor pattern": {Processors: []string{"a b"}, Cpus: 1},
-		"CPUs NaN":                  {Processors: every, Cpus: math.NaN()},
-		"CPUs -1":                   {Processors: every, Cpus: -1},
-		"reserved":                  {Processors: every, Resources: map[string]float64{"memory": 1}},
-		"invalid resource name":     {Processors: every, Resources: map[string]float64{"GPU": 1}},
-		"invalid amount":            {Processors: every, Resources: map[string]float64{"gpu": math.Inf(1)}},
+		"must specify which processors": {Cpus: 1},
+		"needs a limit":                 {Processors: every},
+		"invalid processor pattern":     {Processors: []string{"a b"}, Cpus: 1},
+		"CPUs NaN":                      {Processors: every, Cpus: math.NaN()},
+		"CPUs -1":                       {Processors: every, Cpus: -1},
+		"reserved":                      {Processors: every, Resources: map[string]float64{"memory": 1}},
+		"invalid resource name":         {Processors: every, Resources: map[string]float64{"GPU": 1}},
+		"invalid amount":                {Processors: every, Resources: map[string]float64{"gpu": math.Inf(1)}},
 	} {
 		w.refused(newQuota("q", q), messages.Invalid, reason)
 	}

@@ -57,11 +57,11 @@ func CheckRepository(r *messages.Repository) *messages.Error {
 	case len(pattern)+len(r.HostKey) > maxRepositoryText:
 		return invalid(fmt.Sprintf("the pattern or host key is too long (limit %d bytes)", maxRepositoryText), "one host key is enough")
 	case r.Deny && r.Secret != "":
-		return invalid("a denied repository cannot have credentials", "omit --secret or --deny")
+		return invalid("cannot set credentials on a rule that denies a repository", "omit --secret or --deny")
 	case r.Secret != "" && !oneHost.MatchString(pattern):
-		return invalid("a pattern with credentials must name a single host", "write the full host name, as in https://git.example/team/* or git@git.example:team/*")
+		return invalid("a repository pattern with credentials must match only a single host", "write the full host name, as in https://git.example/team/* or git@git.example:team/*")
 	case deployKey != (r.HostKey != ""):
-		return invalid("a secret for an ssh repository requires a host key, and a host key is valid only with such a secret", `pass both: --secret NAME --host-key "$(ssh-keyscan HOST)"`)
+		return invalid("an ssh repository needs both a secret and a host key, or neither; other repositories cannot have a host key", `pass both: --secret NAME --host-key "$(ssh-keyscan HOST)"`)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func codeOf(p *messages.Processor) *messages.Code {
 // KnowsBuild returns an error while the network can have nodes that would ignore a build command.
 func KnowsBuild(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelBuild {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but --build needs level %d", level, messages.LevelBuild).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --build needs level %d", level, messages.LevelBuild).
 			WithHint("flowcli upgrade check lists the nodes that are older")
 	}
 	return nil
@@ -86,7 +86,7 @@ func staged(view kv.View, processor string) []*messages.Function {
 	}
 	found := new(messages.InspectResponse)
 	if err := proto.Unmarshal(value, found); err != nil {
-		panic(fmt.Sprintf("model: the functions staged for processor %s are malformed: %v", processor, err))
+		panic(fmt.Sprintf("corrupt metadata: the functions staged for processor %s are malformed: %v", processor, err))
 	}
 	return found.Functions
 }

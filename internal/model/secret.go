@@ -41,8 +41,8 @@ func (c *change) checkSecret(op string, o *messages.Object) *messages.Error {
 // KnowsSecrets returns an error below LevelSecrets, where older nodes would ignore the change.
 func KnowsSecrets(view kv.View, op, name string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelSecrets {
-		return messages.Errorf(messages.Unavailable, op, name, "the network is at feature level %d, but secrets need level %d", level, messages.LevelSecrets).
-			WithHint("the level rises one day after the last node is upgraded; see flowcli upgrade check")
+		return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but secrets need level %d", level, messages.LevelSecrets).
+			WithHint("the feature level rises one day after the last node is upgraded; see flowcli upgrade check")
 	}
 	return nil
 }

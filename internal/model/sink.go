@@ -14,12 +14,12 @@ import (
 // and on GODEBUG.
 func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	if level := FeatureLevel(c); level < messages.LevelSinks {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "the network is at feature level %d, but sinks need level %d", level, messages.LevelSinks).
-			WithHint("the level rises after all nodes are upgraded")
+		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but sinks need level %d", level, messages.LevelSinks).
+			WithHint("the feature level rises after all nodes are upgraded")
 	}
 	s := o.GetSink()
 	if s.To == "" {
-		return messages.Errorf(messages.Invalid, op, o.Name, "the sink has no address").WithHint("use %s", sinkurl.Form)
+		return messages.Errorf(messages.Invalid, op, o.Name, "the sink has no address to export to").WithHint("use %s", sinkurl.Form)
 	}
 	if _, credentials := withoutCredentials(s.To); strings.Contains(credentials, ":") {
 		return messages.Errorf(messages.Invalid, op, o.Name, "the address must not contain a password, because addresses are visible to other users").WithHint("store the password as a secret and pass its name to --secret")

@@ -17,7 +17,7 @@ const maxCommitPage = 1 << 20
 // KnowsStoredRepositories returns an error while some nodes may not support stored repositories.
 func KnowsStoredRepositories(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelStoredRepositories {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but storing code needs level %d", level, messages.LevelStoredRepositories).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but storing code needs level %d", level, messages.LevelStoredRepositories).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
@@ -26,7 +26,7 @@ func KnowsStoredRepositories(view kv.View, op, subject string) *messages.Error {
 // mustDecode decodes a value that the model has written.
 func mustDecode[M proto.Message](key, value []byte, m M) M {
 	if err := proto.Unmarshal(value, m); err != nil {
-		panic(fmt.Sprintf("model: the value at %q is malformed: %v", key, err))
+		panic(fmt.Sprintf("corrupt metadata: the value at %q is malformed: %v", key, err))
 	}
 	return m
 }
@@ -79,7 +79,7 @@ func ReadRepository(view kv.View, m *messages.ReadRepositoryRequest) (*messages.
 }
 
 func noRepository(op, name string) *messages.Error {
-	return messages.Errorf(messages.NotFound, op, fmt.Sprintf("%s%.80s", messages.StoredPrefix, name), "the network stores no repository with this name").
+	return messages.Errorf(messages.NotFound, op, fmt.Sprintf("%s%.80s", messages.StoredPrefix, name), "no repository with this name is stored in the network").
 		WithHint("flowcli repository stored lists the stored repositories")
 }
 
@@ -125,11 +125,11 @@ func (c *change) storeCommit(m *messages.StoreCommit) *messages.Error {
 	case r == nil && commit.Parent != "":
 		return noRepository(op, m.Repository)
 	case r == nil && len(processorsUsing(c, m.Repository)) > 0: // for an earlier release, this was the address of an SSH host
-		return messages.Errorf(messages.Conflict, op, address, "a processor already uses this address for another repository").WithHint("choose another name")
+		return messages.Errorf(messages.Conflict, op, address, "name conflict: a processor already uses this address for an external repository").WithHint("choose another name")
 	case r != nil && commit.Parent == "":
 		return messages.Errorf(messages.Conflict, op, address, "a repository with this name already exists").WithHint("choose another name, or edit the existing code")
 	case commit.Parent != r.GetHead() && !plant.On(plant.CommitIgnoresParent):
-		return messages.Errorf(messages.Conflict, op, address, "your files are based on commit %.7s, but the latest commit is now %.7s", commit.Parent, r.GetHead()).
+		return messages.Errorf(messages.Conflict, op, address, "edit conflict: your files are based on commit %.7s, but the latest commit is now %.7s", commit.Parent, r.GetHead()).
 			WithHint("apply your changes to the latest commit, and save again")
 	}
 	total := size
@@ -137,7 +137,7 @@ func (c *change) storeCommit(m *messages.StoreCommit) *messages.Error {
 		total += other.Size
 	}
 	if total > messages.MaxStoredSize {
-		return messages.Errorf(messages.Exhausted, op, address, "the network's stored repositories would be too large: %d bytes (limit %d)", total, messages.MaxStoredSize).
+		return messages.Errorf(messages.Exhausted, op, address, "not enough space: the stored repositories would total %d bytes (limit %d)", total, messages.MaxStoredSize).
 			WithHint("move a repository to a git host with flowcli repository export, then free its space with flowcli repository drop")
 	}
 	verb := "update"
@@ -178,12 +178,12 @@ func (k checker) storedRepositories() error {
 			commits, size = commits+1, size+int64(proto.Size(commit))
 		}
 		if commits != r.Commits || size != r.Size {
-			return fmt.Errorf("repository %s records %d commits with %d bytes, but its history has %d commits with %d bytes", r.Name, r.Commits, r.Size, commits, size)
+			return fmt.Errorf("repository %s has wrong totals: %d commits and %d bytes are recorded, but its history has %d commits and %d bytes", r.Name, r.Commits, r.Size, commits, size)
 		}
 		reachable += commits
 	}
 	if stored := int64(len(keysBelow(k.view, []byte(storedCommits)))); stored != reachable {
-		return fmt.Errorf("%d commits are stored, but %d belong to a repository", stored, reachable)
+		return fmt.Errorf("commit count mismatch: %d commits are stored, but %d belong to a repository", stored, reachable)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func LosesAccess(view kv.View, user *messages.Object) bool {
 // KnowsUserDeletion rejects a new owner while nodes of an earlier release would ignore it.
 func KnowsUserDeletion(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelUserDeletion {
-		return messages.Errorf(messages.Unavailable, op, subject, "transferring objects to a new owner needs feature level %d, but the network is at level %d", messages.LevelUserDeletion, level).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: transferring objects to a new owner needs feature level %d, but the network is at level %d", messages.LevelUserDeletion, level).
 			WithHint("flowcli upgrade check lists the older nodes")
 	}
 	return nil
@@ -96,7 +96,7 @@ func StillActive(op string, user *messages.Object, active []*messages.Object, wo
 	add("schedules", byKind[messages.Kind_KIND_SOCKET])
 	add("sinks", byKind[messages.Kind_KIND_SINK])
 	add("workflows", workflows)
-	return messages.Errorf(messages.Conflict, op, user.Name, "the user still has %s", strings.Join(parts, "; ")).
+	return messages.Errorf(messages.Conflict, op, user.Name, "cannot delete the user, who still has %s", strings.Join(parts, "; ")).
 		WithHint("--new-owner NAME transfers the user's objects. --force cancels the workflows and, without a new owner, "+
 			"deletes the plugs and sinks and pauses the schedules. To block logins now: flowcli update user %s --enabled false", user.Name)
 }

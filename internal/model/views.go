@@ -27,7 +27,7 @@ func CheckPlaces(view kv.View, m *messages.PlaceSockets) *messages.Error {
 	case len(m.Places) > maxPlaces:
 		return messages.Errorf(messages.Invalid, op, subject, "too many layout positions in one request: %d (limit %d)", len(m.Places), maxPlaces)
 	case level < messages.LevelViews:
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but saved layouts need level %d", level, messages.LevelViews).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but saved layouts need level %d", level, messages.LevelViews).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
@@ -74,7 +74,7 @@ func placesOf(view kv.View, socket string) []*messages.ViewPlace {
 	value, _ := view.Get(path(drawnAt, socket))
 	places := new(messages.ViewPlaces)
 	if err := proto.Unmarshal(value, places); err != nil {
-		panic(fmt.Sprintf("model: the positions of socket %s are malformed: %v", socket, err))
+		panic(fmt.Sprintf("corrupt metadata: the positions of socket %s are malformed: %v", socket, err))
 	}
 	return places.Views
 }

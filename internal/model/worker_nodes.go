@@ -34,7 +34,7 @@ func (c *change) admitWorker(op string, info *messages.NodeInfo, known *messages
 	other := named(c, messages.Kind_KIND_NODE, info.Name)
 	if other != nil && other.Id != info.Id {
 		if !other.IsWorkerNode() || other.GetNode().JoinToken != info.JoinToken {
-			return messages.Errorf(messages.Conflict, op, info.Name, "the name is already used by a server, or by a worker node that joined with a different join token").
+			return messages.Errorf(messages.Conflict, op, info.Name, "the node name is already used by a server, or by a worker node with a different join token").
 				WithHint("use a different --name, or delete that node")
 		}
 		return nil // the node replaces the other one, or is rejected because that is up
@@ -83,7 +83,7 @@ func (k checker) workerNodes() error {
 	for _, g := range Groups(k.view) {
 		for _, r := range g.Replicas {
 			if load(k.view, messages.Kind_KIND_NODE, r.Node).IsWorkerNode() {
-				return fmt.Errorf("worker node %s has a replica of group %d", r.Node, g.Group)
+				return fmt.Errorf("worker node %s must not store data, but has a replica of Raft group %d", r.Node, g.Group)
 			}
 		}
 	}

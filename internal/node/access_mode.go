@@ -108,7 +108,7 @@ func (n *Node) proposeAccess(ctx context.Context, network, access string, apart 
 	reply, _, err := n.router.Propose(limited, messages.Meta, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: network, Fields: fields,
 		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Access: access, Apart: apart}}}})
 	if err != nil {
-		return fmt.Errorf("set the network's access mode to %s: %w", access, err)
+		return fmt.Errorf("cannot set the network's access mode to %s: %w", access, err)
 	}
 	return reply.GetError().Err()
 }

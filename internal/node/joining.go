@@ -21,7 +21,7 @@ func (n *Node) joining() (why, remedy string) {
 		return fmt.Sprintf("node %s has not joined a network yet: another node on this machine is about to bootstrap one", name),
 			"try again shortly; GET /readyz succeeds once the node has joined"
 	}
-	looks := "no member of a network was found at " + strings.Join(n.config.Join, ", ")
+	looks := "found no existing network to join at " + strings.Join(n.config.Join, ", ")
 	if n.config.Expect > 0 {
 		looks += fmt.Sprintf(", and a new network is bootstrapped once %d nodes are present", n.config.Expect)
 	}

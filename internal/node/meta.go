@@ -72,7 +72,7 @@ func (m localModel) replica() (*replica, error) {
 	if why == "" {
 		return m.replica() // it has joined just now
 	}
-	return nil, messages.Errorf(messages.Unavailable, "read the model", "", "%s", why).WithHint("%s", remedy)
+	return nil, messages.Errorf(messages.Unavailable, "read the configuration", "", "%s", why).WithHint("%s", remedy)
 }
 
 func (m localModel) View(_ context.Context, f func(view kv.View, applied uint64) error) error {

@@ -162,11 +162,11 @@ func (n *Node) found() error {
 	founded := &messages.Found{NetworkId: uuid.NewString(), Name: "flow", Partitions: uint32(n.config.Partitions), Founder: n.info}
 	reply, _, err := n.router.Propose(n.stopping, messages.Meta, founded)
 	if err != nil {
-		return fmt.Errorf("bootstrap a network: %w", err)
+		return fmt.Errorf("cannot bootstrap a network: %w", err)
 	}
 	id, err := see(n, func(v kv.View) string { id, _, _ := model.Network(v); return id })
 	if err != nil || id == "" {
-		return fmt.Errorf("bootstrap a network: %v %v", reply.GetError().Err(), err)
+		return fmt.Errorf("cannot bootstrap a network: %v %v", reply.GetError().Err(), err)
 	}
 	n.log.Info("bootstrapped a network", "network", id)
 	return n.belong(id)

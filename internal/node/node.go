@@ -123,7 +123,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	}
 	listener, err := n.boundary.listen(join(n.config.Bind, n.place.seat.Entry().Port))
 	if err != nil {
-		return fmt.Errorf("serve the API: %w; choose another --port", err)
+		return fmt.Errorf("cannot serve the API: %w; choose another --port", err)
 	}
 	listener = n.front(listener)
 	n.place.used = true

@@ -92,7 +92,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Gates:
 		gate, ok := gates.View(view, q.Gates.GetSocket())
 		if !ok {
-			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "the partition has not received the socket's configuration")
+			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "the socket is not ready: its partition has not received the socket's configuration")
 		}
 		to.Gate = gate
 	case *messages.QueryRequest_Mailboxes:

@@ -101,7 +101,7 @@ func (r *replicas) add(c raftstore.GroupConfig, o observer) error {
 	c.MayVote = func(with messages.NodeID) bool { return n.rollback.MayVote(c.ID, with) }
 	group, err := n.store.OpenGroup(c)
 	if err != nil {
-		return fmt.Errorf("open the replica of %s: %w", c.ID.Name(), err)
+		return fmt.Errorf("cannot open the replica of %s: %w", c.ID.Name(), err)
 	}
 	rep.Group = group
 	rep.courier = newCourier(n, rep)

@@ -15,7 +15,7 @@ const cudaVariable = "CUDA_VISIBLE_DEVICES"
 
 func (c Config) validateResources() error {
 	if len(c.Resources) > 0 && c.Role == messages.RoleServer {
-		return errors.New("--resource cannot be used with --role server, because a server runs no calls")
+		return errors.New("--resource cannot be used with --role server, because a server does not run functions")
 	}
 	if refusal := messages.CheckResources("start node", "--resource", c.Resources); refusal != nil {
 		return refusal

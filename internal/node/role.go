@@ -30,7 +30,7 @@ func (c Config) validateRole() error {
 			return errors.New("--join-token: requires --role worker; a server joins with an invitation from `flowcli node invite`")
 		}
 		if c.Role == messages.RoleServer && c.CPUs != 0 {
-			return errors.New("--cpus cannot be used with --role server, because a server runs no calls; to run calls on this node, use --role all")
+			return errors.New("--cpus cannot be used with --role server, because a server does not run functions; to run functions on this node, use --role all")
 		}
 		return nil
 	case messages.RoleWorker:
@@ -57,7 +57,7 @@ func (c Config) validateRole() error {
 		}
 	}
 	if c.JoinToken == "" && !c.Insecure && !loopback(c.Bind) {
-		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`, or use --insecure for an open network that only trusted machines can reach", c.Bind)
+		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`, or use --insecure for a network without authentication that only trusted machines can reach", c.Bind)
 	}
 	for _, address := range c.Join {
 		if _, err := peerAddressOf(address); err != nil {

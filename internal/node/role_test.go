@@ -17,7 +17,7 @@ func TestFlagsThatARoleCannotUseAreRejected(t *testing.T) {
 	for want, c := range map[string]Config{
 		"must be all, server or worker": {Role: "client"},
 		"requires --role worker":        {JoinToken: "token"},
-		"runs no calls":                 {Role: "server", CPUs: 2},
+		"does not run functions":        {Role: "server", CPUs: 2},
 		"requires --join ":              {Role: "worker"},
 		"must not have the network":     {Role: "worker", Join: servers, Secret: "file"},
 		"an invitation would give it":   {Role: "worker", Join: []string{"flow1AAAA"}},

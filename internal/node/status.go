@@ -50,7 +50,7 @@ func (n *Node) ready() (bool, any) {
 	}
 	if len(r.Missing) == 0 {
 		if up, err := see(n, n.isUp); err != nil || !up {
-			miss("the model has not recorded this boot of the node yet")
+			miss("the network has not registered this node since it started")
 		}
 		if waits, _ := see(n, awaitsFirstLevel); waits {
 			miss("the new network has not set its feature level yet")

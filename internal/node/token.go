@@ -69,7 +69,7 @@ func secretIn(data string) (*trust.Secret, error) {
 		secret, err = trust.ReadFile(Config{}.secretPath(filepath.Clean(data)))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not contain the file %s: either the path is not a data directory, or the network is open (it has no authentication) and needs no token", data, trust.SecretFile)
+		return nil, fmt.Errorf("%s does not contain the file %s: either the path is not a data directory, or the network has no authentication and needs no token", data, trust.SecretFile)
 	}
 	return secret, err
 }

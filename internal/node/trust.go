@@ -233,11 +233,11 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 		return nil, nil
 	}
 	if n.network() != "" || others || len(n.config.Join) > 0 && n.config.Expect == 0 {
-		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "--access closed requires a network secret, and this network has none yet").
+		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "--access closed requires a network secret (a key that all nodes share), and this network has none yet").
 			WithHint("stop all nodes, and start each with the same --network-secret file; see docs/operations/security.md")
 	}
 	if n.config.Expect > 0 {
-		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "all nodes that bootstrap a closed network must have the same secret").
+		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "missing --network-secret: nodes that create a network with authentication must all have the same secret").
 			WithHint("start each node with the same --network-secret file")
 	}
 	return given(trust.NewSecret(), nil)

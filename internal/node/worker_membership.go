@@ -128,7 +128,7 @@ func (m *membership) join(ctx context.Context) error {
 		return permanent{ErrRestart}
 	}
 	slices.Sort(failures)
-	return fmt.Errorf("cannot join the network through the peer port of any server: %s", strings.Join(failures, "; "))
+	return fmt.Errorf("cannot join the network through any server: %s", strings.Join(failures, "; "))
 }
 
 // joinAddresses returns the peer addresses of the known servers, and then those from --join.

@@ -126,7 +126,7 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	c.add("peers", func(context.Context) error { return w.peers.Close() })
 	listener, err := w.world.listen(join(w.config.Bind, port))
 	if err != nil {
-		return fmt.Errorf("serve the API: %w; choose another --port", err)
+		return fmt.Errorf("cannot serve the API: %w; choose another --port", err)
 	}
 	if err := w.openWork(c); err != nil {
 		return errors.Join(err, listener.Close())

@@ -103,17 +103,17 @@ func (c *check) readCalls() {
 // record: what a state says of the rest of a record.
 func (c *check) record(rec *call.Record) {
 	id, over := rec.ID(), stateindex.Of(rec.State) != stateindex.Open
-	c.that(over == (rec.Finished != 0), "call %s is %s, which disagrees with its finish time %d", id, rec.State, rec.Finished)
-	c.that((rec.Session != "") == (rec.State == messages.CallState_RUNNING), "call %s is %s, which disagrees with its session %q", id, rec.State, rec.Session)
+	c.that(over == (rec.Finished != 0), "call %s has an inconsistent state (%s) and finish time (%d)", id, rec.State, rec.Finished)
+	c.that((rec.Session != "") == (rec.State == messages.CallState_RUNNING), "call %s has an inconsistent state (%s) and node session (%q)", id, rec.State, rec.Session)
 	c.that(rec.RetryAt == 0 || rec.State == messages.CallState_QUEUED, "call %s is %s, but has a retry scheduled", id, rec.State)
-	c.that(rec.HasResult == (rec.State == messages.CallState_FINISHED), "call %s is %s, which disagrees with its result flag (%v)", id, rec.State, rec.HasResult)
+	c.that(rec.HasResult == (rec.State == messages.CallState_FINISHED), "call %s has an inconsistent state (%s) and result flag (%v)", id, rec.State, rec.HasResult)
 	c.that(rec.HasResult == (call.Result(c.view, rec) != nil), "call %s: the stored result disagrees with the record's result flag", id)
-	c.that((rec.Error != nil) == (rec.State == messages.CallState_FAILED || rec.State == messages.CallState_EXPIRED), "call %s is %s, which disagrees with its error %v", id, rec.State, rec.Error)
+	c.that((rec.Error != nil) == (rec.State == messages.CallState_FAILED || rec.State == messages.CallState_EXPIRED), "call %s has an inconsistent state (%s) and error (%v)", id, rec.State, rec.Error)
 	c.that(rec.Size == call.Size(call.Arguments(c.view, rec)), "call %s has %d bytes of arguments, but its record says %d", id, call.Size(call.Arguments(c.view, rec)), rec.Size)
 	c.that(len(rec.Events) <= messages.MaxEvents, "call %s has too many events: %d", id, len(rec.Events))
 	c.that(rec.Crashes <= messages.MaxCrashes && rec.Lost <= messages.MaxLost, "call %s has exceeded the limit on crashed or lost attempts", id)
 	began := rec.Attempt > 0 && rec.State != messages.CallState_QUEUED && rec.State != messages.CallState_EXPIRED || rec.Answered()
-	c.that((rec.Started != 0) == began || rec.State == messages.CallState_CANCELLED, "call %s is %s at attempt %d, which disagrees with its start time %d", id, rec.State, rec.Attempt, rec.Started)
+	c.that((rec.Started != 0) == began || rec.State == messages.CallState_CANCELLED, "call %s has an inconsistent state (%s), attempt number (%d) and start time (%d)", id, rec.State, rec.Attempt, rec.Started)
 }
 
 // counters: those of each socket, and of the partition, are what a recount gives.
@@ -212,7 +212,7 @@ func (c *check) leases() {
 		c.that(rec.State != messages.CallState_RUNNING || held[rec.Seq], "call %s is running, but no slot holds it", rec.ID())
 	}
 	for _, k := range c.sockets {
-		c.that(k.Leased == out[k.ID], "socket %s counts %d leases and has %d", k.ID, k.Leased, out[k.ID])
+		c.that(k.Leased == out[k.ID], "socket %s has a wrong lease count: recorded %d, found %d", k.ID, k.Leased, out[k.ID])
 		c.holder(k)
 	}
 }
@@ -271,7 +271,7 @@ func (c *check) turns() {
 		slices.Sort(ring)
 		c.that(slices.Equal(ring, rings[p.ID]), "processor %s has sockets %v in its dispatch rotation, but the sockets with runnable calls are %v", p.ID, ring, rings[p.ID])
 		c.that(!(p.Leases() && p.Credits.Free() && p.Turns.Any()) || goesOn[p.ID], "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
-		c.that(p.Sockets == sockets[p.ID], "processor %s counts %d sockets and has %d", p.ID, p.Sockets, sockets[p.ID])
+		c.that(p.Sockets == sockets[p.ID], "processor %s has a wrong socket count: recorded %d, found %d", p.ID, p.Sockets, sockets[p.ID])
 		delete(rings, p.ID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(rings)) {

@@ -22,7 +22,7 @@ func (c *check) actors() {
 	}
 	for _, scope := range scopes {
 		class, _ := actor.LoadClass(c.view, scope)
-		c.that(class.Actors == counts[scope], "class %d counts %d actors and has %d", scope, class.Actors, counts[scope])
+		c.that(class.Actors == counts[scope], "class %d has a wrong actor count: recorded %d, found %d", scope, class.Actors, counts[scope])
 	}
 	for _, id := range withExpiry {
 		c.that(timer.IsSet(c.view, calls.ExpiryTimer(id, actor.LoadExpiry(c.view, id).Timer)), "actor %v has an expiry without a timer", id)
@@ -44,7 +44,7 @@ func (c *check) actors() {
 		c.that(!rec.Reminder || !isOpen(rec) || current[rec.Seq] || rec.Resumes(), "call %s is a reminder that was replaced but not cancelled", rec.ID())
 	}
 	counted := actor.AllDelayed(c.view)
-	c.that(maps.Equal(counted, delayed), "actors count the delayed calls %v, but have %v", counted, delayed)
+	c.that(maps.Equal(counted, delayed), "wrong counts of actors' delayed calls: recorded %v, found %v", counted, delayed)
 }
 
 // items checks that each call's stored items have no gaps, and that none outlive their call.
@@ -62,6 +62,6 @@ func (c *check) items() {
 		for range stream.From(c.view, stream.First) {
 			next++
 		}
-		c.that(next == stream.Next && next == rec.Items, "call %s counts %d items, its stream ends at %d, and its pages at %d", rec.ID(), rec.Items, stream.Next, next)
+		c.that(next == stream.Next && next == rec.Items, "call %s has inconsistent item counts: %d in its record, %d in its stream and %d in its pages", rec.ID(), rec.Items, stream.Next, next)
 	}
 }

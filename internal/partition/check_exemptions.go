@@ -49,7 +49,7 @@ func (c *check) pendingRuns(k *socket.Socket) (missing runSet, keys int) {
 		}
 	}
 	pending := len(all) - len(missing)
-	c.that(uint64(pending) == k.Pending, "socket %s counts %d pending runs and has %d", k.ID, k.Pending, pending)
+	c.that(uint64(pending) == k.Pending, "socket %s has a wrong count of pending runs: recorded %d, found %d", k.ID, k.Pending, pending)
 	if len(all) == 0 {
 		return nil, 0
 	}

@@ -82,7 +82,7 @@ func (c *check) consumed(a *messages.Arrival, joined *call.Record) {
 		return
 	}
 	named := slices.ContainsFunc(joined.Arrivals, func(id []byte) bool { return string(id) == string(a.Id) })
-	c.that(named, "call %s does not name arrival %d", joined.ID(), a.Seq)
+	c.that(named, "call %s is missing its reference to gate message %d", joined.ID(), a.Seq)
 }
 
 func (c *check) complete(k *socket.Socket) {

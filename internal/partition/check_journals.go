@@ -35,7 +35,7 @@ func (c *check) journals() {
 		c.journalState(rec, h)
 		_, stopping := timers[timer.StopChildren][h.Seq]
 		_, sweeping := timers[timer.SweepJournal][h.Seq]
-		c.that(stopping == h.Stopping, "call %s is stopping its children: %v, but has a timer for that: %v", rec.ID(), h.Stopping, stopping)
+		c.that(stopping == h.Stopping, "call %s has inconsistent cleanup state (stopping its children: %v, timer set: %v)", rec.ID(), h.Stopping, stopping)
 		c.that(sweeping || h.Swept == h.Number, "call %s has entries of round %d, and no timer deletes them", rec.ID(), h.Swept)
 		if h.Awaits > 0 {
 			awaiting = append(awaiting, h.Seq)
@@ -68,13 +68,13 @@ func (c *check) journalEntries(rec *call.Record, h *journal.Head) {
 		c.that(t.Number == n && t.Time <= h.Time, "turn %d of call %s has the number %d and the time %d", n, id, t.Number, t.Time)
 		requests, inputs, size = append(requests, t.Requests...), append(inputs, t.Inputs...), size+bytes
 	}
-	c.that(len(requests) == int(h.Requests) && len(inputs) == int(h.Delivered), "call %s counts %d requests and %d delivered inputs, but has %d and %d",
+	c.that(len(requests) == int(h.Requests) && len(inputs) == int(h.Delivered), "call %s has wrong counters: recorded %d requests and %d delivered inputs, found %d and %d",
 		id, h.Requests, h.Delivered, len(requests), len(inputs))
 	for n := h.Delivered + 1; n <= h.Inputs; n++ {
 		in, bytes := h.Input(c.view, n)
 		inputs, size = append(inputs, in), size+bytes
 	}
-	c.that(uint64(size) == h.Size, "the journal of call %s counts %d bytes and has %d", id, h.Size, size)
+	c.that(uint64(size) == h.Size, "the journal of call %s has a wrong size: recorded %d bytes, found %d", id, h.Size, size)
 
 	answers := map[uint32]int{}
 	for i, in := range inputs {
@@ -82,7 +82,7 @@ func (c *check) journalEntries(rec *call.Record, h *journal.Head) {
 		answers[in.Request]++
 	}
 	open := h.Children(c.view, 0, math.MaxInt)
-	c.that(len(open) == int(h.Open), "call %s counts %d open children and has %d", id, h.Open, len(open))
+	c.that(len(open) == int(h.Open), "call %s has a wrong count of unfinished children: recorded %d, found %d", id, h.Open, len(open))
 	for _, child := range open {
 		answers[child.Request]++
 		if child.ID.Partition() == id.Partition() {
@@ -117,8 +117,8 @@ func (c *check) runs(id messages.CallID) bool {
 // holds nothing.
 func (c *check) journalState(rec *call.Record, h *journal.Head) {
 	id := rec.ID()
-	c.that(h.Over == (stateindex.Of(rec.State) != stateindex.Open), "call %s is %s, but its journal is over: %v", id, rec.State, h.Over)
-	c.that(len(h.Waits(c.view)) == int(h.Awaits), "call %s counts %d waits and has %d", id, h.Awaits, len(h.Waits(c.view)))
+	c.that(h.Over == (stateindex.Of(rec.State) != stateindex.Open), "call %s has a state (%s) that does not match its journal (journal closed: %v)", id, rec.State, h.Over)
+	c.that(len(h.Waits(c.view)) == int(h.Awaits), "call %s has a wrong count of awaited events: recorded %d, found %d", id, h.Awaits, len(h.Waits(c.view)))
 	c.that(h.Trial == "" || h.Upgrading, "call %s runs commit %s without an upgrade", id, h.Trial)
 	c.that(h.Next.Time == 0 || h.Delivered <= h.Next.Through && h.Next.Through <= h.Inputs, "the next turn of call %s has unknown inputs", id)
 	switch {
@@ -134,7 +134,7 @@ func (c *check) journalState(rec *call.Record, h *journal.Head) {
 		if !rec.Paused && rec.Stalled == "" {
 			c.that(h.Pending() == 0 && !h.More && h.Turns > 0 && h.Next.Time == 0, "call %s is suspended and has a turn to run", id)
 			c.that(h.Deadline == 0 || timer.IsSet(c.view, durable.DeadlineTimer(h)), "call %s is suspended without the timer for its deadline", id)
-			c.that(rec.Crashes == 0 && rec.Lost == 0, "call %s has completed a turn, and still counts crashes", id)
+			c.that(rec.Crashes == 0 && rec.Lost == 0, "call %s has completed a turn, but its crash counters were not reset", id)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (c *check) stalls() {
 		"calls %v are stalled, but the index has %v and counts %d", seqs, journal.Stalled(c.view, nil), journal.StalledCount(c.view, 0))
 	for _, k := range c.sockets {
 		n := journal.StalledCount(c.view, k.Number)
-		c.that(n == bySocket[k.ID], "socket %s counts %d stalled calls and has %d", k.ID, n, bySocket[k.ID])
+		c.that(n == bySocket[k.ID], "socket %s has a wrong count of stalled calls: recorded %d, found %d", k.ID, n, bySocket[k.ID])
 	}
 }
 
@@ -208,10 +208,10 @@ func (c *check) inboxes(heads map[uint64]*journal.Head) {
 	for _, box := range slices.Sorted(maps.Keys(all)) {
 		events, owned := waits[box]
 		c.that(owned, "the inbox at %d has no owner", box)
-		c.that(box.Unread(c.view) == len(all[box]), "the inbox at %d counts %d answers and has %d", box, box.Unread(c.view), len(all[box]))
+		c.that(box.Unread(c.view) == len(all[box]), "the inbox at %d has a wrong answer count: recorded %d, found %d", box, box.Unread(c.view), len(all[box]))
 		for _, w := range events {
 			answered := slices.ContainsFunc(all[box], func(in *messages.TurnInput) bool { return in.Event == w.Event })
-			c.that(!answered, "call %d waits for event %s, and has an answer to it", box, w.Event)
+			c.that(!answered, "call %d is still waiting for event %s, although it was answered", box, w.Event)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (c *check) values() {
 		count(refs)
 	}
 	stored := call.CountArtifacts(c.view)
-	c.that(withArtifacts == stored, "%d calls have artifacts, but those of %d are stored", withArtifacts, stored)
+	c.that(withArtifacts == stored, "%d calls have artifacts, but artifacts are stored for %d calls", withArtifacts, stored)
 	for _, a := range gate.All(c.view) {
 		count(gate.References(a))
 	}

@@ -37,7 +37,7 @@ func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, err
 		place.Seq = keyed.LoadGroup(view, rec.Group).Leader
 	} else if leader := messages.CallIDFrom(rec.Leader); !leader.IsZero() {
 		if place, ok = call.Find(view, leader); !ok {
-			return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "the items are unavailable: they were produced by call %s, which is no longer stored", leader)
+			return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "the generator's items are unavailable: they were produced by call %s, which is no longer stored", leader)
 		}
 	}
 	stream := item.Load(view, place.Seq)

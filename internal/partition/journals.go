@@ -42,12 +42,12 @@ func Journal(view kv.View, q *messages.GetJournalRequest, now int64) (*messages.
 	}
 	rec := call.At(view, place)
 	if !rec.Kind.Durable() {
-		return nil, nil, messages.Errorf(messages.Invalid, op, "call "+id.String(), "the call has no journal: the function of socket %s is not durable", rec.Name)
+		return nil, nil, messages.Errorf(messages.Invalid, op, "call "+id.String(), "the call has no journal (replay history): the function of socket %s is not durable", rec.Name)
 	}
 	j := &messages.Journal{}
 	if h, ok := journal.Load(view, rec.Seq); ok {
 		if h.Dropping {
-			return nil, nil, messages.Errorf(messages.Gone, op, "call "+id.String(), "the journal is no longer stored")
+			return nil, nil, messages.Errorf(messages.Gone, op, "call "+id.String(), "the call's journal (recorded history) is no longer stored")
 		}
 		j = journalPage(view, h, q)
 	}

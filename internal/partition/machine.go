@@ -58,7 +58,7 @@ func (m *Machine) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messa
 			panic(p) // not ours to judge, and nothing may be kept of this entry
 		}
 		if err != nil {
-			results, err = nil, fmt.Errorf("apply entry %d to partition %d: command %d: %w", index, m.Group, len(results), err)
+			results, err = nil, fmt.Errorf("cannot apply entry %d to partition %d: command %d: %w", index, m.Group, len(results), err)
 		}
 	}()
 	if index != m.next { // the state may have been replaced by a snapshot

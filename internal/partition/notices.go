@@ -140,7 +140,7 @@ func (n *notices) ended(rec *call.Record) {
 	if rec.Error != nil {
 		text, err := json.Marshal(map[string]string{"type": rec.Error.Type, "message": rec.Error.Message, "traceback": rec.Error.Traceback})
 		if err != nil {
-			apply.Fail("encode the error of call %s: %v", rec.ID(), err)
+			apply.Fail("cannot encode the error of call %s: %v", rec.ID(), err)
 		}
 		message = string(text)
 	}

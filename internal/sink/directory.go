@@ -130,7 +130,7 @@ func appendTo(ctx context.Context, name string, lines []byte) (err error) {
 	}
 	end, err := trimPartialLine(file)
 	if err != nil {
-		return fmt.Errorf("read the end of %s: %w", name, err)
+		return fmt.Errorf("cannot read the end of %s: %w", name, err)
 	}
 	if _, err := file.WriteAt(lines, end); err != nil {
 		return errors.Join(err, file.Truncate(end))

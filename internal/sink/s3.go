@@ -60,7 +60,7 @@ func openS3(ctx context.Context, a sinkurl.Address, secret *string) (Target, err
 	if settings.Credentials != nil {
 		keys, err := settings.Credentials.Retrieve(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("get AWS credentials: %w", err)
+			return nil, fmt.Errorf("cannot get AWS credentials: %w", err)
 		}
 		b.secrets = []string{keys.SecretAccessKey, keys.SessionToken}
 	}
@@ -139,7 +139,7 @@ func (b *bucket) Write(ctx context.Context, calls []*messages.Call) error {
 	}
 	first := slices.IndexFunc(errs, func(err error) bool { return err != nil })
 	reason, tooLarge := describePut(errs[first])
-	err := redact(fmt.Errorf("put an object into bucket %s: %s", b.Name, reason), b.secrets...)
+	err := redact(fmt.Errorf("cannot upload to bucket %s: %s", b.Name, reason), b.secrets...)
 	if tooLarge {
 		return &Refusal{first, err}
 	}

@@ -270,7 +270,7 @@ func (s *stream) resolveReferences(ctx context.Context, c *messages.Call) (blobs
 		if r, large := messages.ReadReference(*v); large {
 			text, err := s.partition.Fetch(ctx, r)
 			if err != nil {
-				return nil, fmt.Errorf("read a large value of call %s: %w", messages.CallIDFrom(c.Id), err)
+				return nil, fmt.Errorf("cannot read a large value of call %s: %w", messages.CallIDFrom(c.Id), err)
 			}
 			*v = text
 		}
@@ -284,7 +284,7 @@ func (s *stream) recordMoves(ctx context.Context, moves []*messages.SinkMove) er
 	ctx, cancel := context.WithTimeout(ctx, proposeLimit)
 	defer cancel()
 	if err := s.partition.Propose(ctx, &messages.MoveSink{Sink: s.sink.Id, Moves: moves}); err != nil {
-		return fmt.Errorf("record sink position: %w", err)
+		return fmt.Errorf("cannot save the sink's export progress: %w", err)
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func (b *builder) besideRequirements() (string, error) {
 		return "", err
 	}
 	if err := copyFiles(b.checkout.dir, dir); err != nil {
-		return "", fmt.Errorf("copy the directories named in requirements: %w", err)
+		return "", fmt.Errorf("cannot copy the local directories listed in the requirements: %w", err)
 	}
 	return dir, nil
 }

@@ -19,11 +19,11 @@ func (s *Source) inspectBuiltin(ctx context.Context, p *messages.Processor, name
 	functions := catalog.Functions(name)
 	switch {
 	case functions == nil:
-		return "", nil, messages.Errorf(messages.NotFound, op, name, "no built-in source has this name").WithHint("the built-in sources are %s", strings.Join(catalog.Connections(), ", "))
+		return "", nil, messages.Errorf(messages.NotFound, op, name, "no built-in module has this name").WithHint("the built-in modules are %s", strings.Join(catalog.Connections(), ", "))
 	case p.GetModule() != "" && p.GetModule() != name:
 		return "", nil, messages.Errorf(messages.Invalid, op, name, "the module must be %s, not %s", name, p.Module)
 	case p.GetBranch()+p.GetGittag()+p.GetCommit()+p.GetModulepath()+p.GetRequirements()+p.GetPython()+p.GetBuild()+p.GetApp() != "" || p.GetUseContainer() || len(p.GetOverrides()) > 0:
-		return "", nil, messages.Errorf(messages.Invalid, op, name, "the code is built into the node, so the processor cannot set a branch, tag, commit, packages, container or code override")
+		return "", nil, messages.Errorf(messages.Invalid, op, name, "a processor that runs built-in code cannot have a branch, tag, commit, packages, container or code override")
 	case name == catalog.Files && p.GetApart():
 		return "", nil, messages.Errorf(messages.Denied, op, name, catalog.FilesNeedAdmin)
 	case name == catalog.Expr: // it does no I/O, and every workflow may need it

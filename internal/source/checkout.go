@@ -136,7 +136,7 @@ func readNotes(dir string) []string {
 func publish(ctx context.Context, a address, tree *object.Tree, dir string, parts []submodule, lacks func(string)) error {
 	next := dir + ".part"
 	if err := os.RemoveAll(next); err != nil {
-		return fmt.Errorf("check out: %w", err)
+		return fmt.Errorf("cannot check out the code: %w", err)
 	}
 	if err := writeTree(ctx, tree, next); err != nil {
 		return err
@@ -145,7 +145,7 @@ func publish(ctx context.Context, a address, tree *object.Tree, dir string, part
 		return err
 	}
 	if err := os.Rename(next, dir); err != nil {
-		return fmt.Errorf("check out: %w", err)
+		return fmt.Errorf("cannot check out the code: %w", err)
 	}
 	return nil
 }
@@ -170,11 +170,11 @@ func complete(ctx context.Context, a address, dir string, parts []submodule, lac
 // whatever names and links the repository holds.
 func writeTree(ctx context.Context, tree *object.Tree, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("check out: %w", err)
+		return fmt.Errorf("cannot check out the code: %w", err)
 	}
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return fmt.Errorf("check out: %w", err)
+		return fmt.Errorf("cannot check out the code: %w", err)
 	}
 	defer root.Close()
 	walker := object.NewTreeWalker(tree, true, nil)
@@ -191,7 +191,7 @@ func writeTree(ctx context.Context, tree *object.Tree, dir string) error {
 			err = writeEntry(root, tree, name, e.Mode)
 		}
 		if err != nil {
-			return fmt.Errorf("check out %s: %w", name, err)
+			return fmt.Errorf("cannot check out %s: %w", name, err)
 		}
 	}
 }

@@ -183,7 +183,7 @@ func (e *environment) publish() error {
 		return err
 	}
 	if err := writeIn(e.dir, ready, string(b)); err != nil {
-		return fmt.Errorf("publish environment: %w", err)
+		return fmt.Errorf("cannot move the built environment into place: %w", err)
 	}
 	return nil
 }

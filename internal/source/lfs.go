@@ -72,7 +72,7 @@ func (l lfs) fill(ctx context.Context, dir string, pointers []pointer, say func(
 		missing = missing[len(batch):]
 		err := errors.New("the object is missing from the repository's lfs/objects directory; run git lfs fetch in that repository")
 		if l.address.stored != "" {
-			err = errors.New("repositories that the network stores do not support Git LFS")
+			err = errors.New("Git LFS is not supported for repositories that are stored in the network")
 		} else if l.address.path == "" {
 			err = l.fetch(ctx, dir, batch, say)
 		}
@@ -214,7 +214,7 @@ func (l lfs) server(ctx context.Context) (lfsAction, error) {
 		err = json.Unmarshal(out, &answer)
 	}
 	if err != nil {
-		return answer, fmt.Errorf("request the LFS endpoint from %s: %w", host, err)
+		return answer, fmt.Errorf("cannot request the LFS endpoint from %s: %w", host, err)
 	}
 	return answer, nil
 }

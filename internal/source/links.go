@@ -22,7 +22,7 @@ func follow(tree *object.Tree, file string) (string, error) {
 	there, left, links := "", strings.Split(path.Clean(file), "/"), 0
 	var link, target string // the last link followed
 	outside := func() error {
-		return messages.Errorf(messages.Invalid, "find module", file, "%s is a link to %s, which is not in the repository", link, target)
+		return messages.Errorf(messages.Invalid, "find module", file, "%s is a symbolic link to %s, which is not in the repository", link, target)
 	}
 	for len(left) > 0 {
 		// Each .. applies to the folder that the links before it lead to, as in a file system.

@@ -211,7 +211,7 @@ func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
 // or read the version from a tag need one.
 func (n nodeInstall) copyCheckout(ctx context.Context, b *nodeBuild) error {
 	if err := errors.Join(os.RemoveAll(b.dir), copyFiles(n.checkout.dir, b.dir)); err != nil {
-		return fmt.Errorf("copy the checkout: %w", err)
+		return fmt.Errorf("cannot copy the checkout: %w", err)
 	}
 	// An installer must not write through a link to a shared environment.
 	shared := filepath.Join(n.source.config.Dir, "environments") + string(filepath.Separator)
@@ -228,7 +228,7 @@ func (n nodeInstall) copyCheckout(ctx context.Context, b *nodeBuild) error {
 		return err
 	}
 	if err := borrowHistory(n.checkout.mirror, filepath.Join(b.dir, ".git"), n.checkout.commit); err != nil {
-		return fmt.Errorf("copy the git history: %w", err)
+		return fmt.Errorf("cannot copy the git history: %w", err)
 	}
 	return b.run(ctx, ".", "git", "reset", "--quiet", "--mixed")
 }

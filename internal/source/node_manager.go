@@ -52,7 +52,7 @@ func managerOf(files fs.FS, root string, m *manifest) (packageManager, error) {
 	case m.PackageManager != "":
 		field := managerField.FindStringSubmatch(m.PackageManager)
 		if field == nil {
-			return manager, fmt.Errorf("%s: packageManager %.100q is not supported; name npm, pnpm or yarn with a version, such as pnpm@10.4.1",
+			return manager, fmt.Errorf("%s: packageManager %.100q is not supported; specify npm, pnpm or yarn with a version, such as pnpm@10.4.1",
 				path.Join(root, manifestFile), m.PackageManager)
 		}
 		if field[1] == "pnpm" || field[1] == "yarn" {

@@ -78,7 +78,7 @@ func TestRootAndManagerOfANodeProject(t *testing.T) {
 		"field": {files{root: `{"packageManager":"pnpm@9.1.0+sha512.ab","dependencies":{"x":"1"}}`, "package-lock.json": ""},
 			". pnpm@9.1.0 package-lock.json is ignored, because the packages are installed with pnpm"},
 		"field with an address": {files{root: `{"packageManager":"yarn@file:x","dependencies":{"x":"1"}}`},
-			`package.json: packageManager "yarn@file:x" is not supported; name npm, pnpm or yarn with a version, such as pnpm@10.4.1`},
+			`package.json: packageManager "yarn@file:x" is not supported; specify npm, pnpm or yarn with a version, such as pnpm@10.4.1`},
 	} {
 		dir := t.TempDir()
 		writeFiles(t, dir, c.files)

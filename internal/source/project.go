@@ -87,7 +87,7 @@ func (b *builder) copySources(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if err := copyFiles(b.checkout.dir, dir); err != nil {
-		return "", fmt.Errorf("copy sources: %w", err)
+		return "", fmt.Errorf("cannot copy sources: %w", err)
 	}
 	b.addHistory(ctx, dir)
 	return filepath.Join(dir, filepath.FromSlash(b.needs.Package)), nil
@@ -251,7 +251,7 @@ func (b *builder) runFromCheckout(ctx context.Context, why error) error {
 	}
 	var d declared
 	if err := json.Unmarshal(text, &d); err != nil {
-		return fmt.Errorf("read the project's dependencies: %w", err)
+		return fmt.Errorf("cannot read the project's dependencies: %w", err)
 	}
 	if d.Compiled != "" {
 		b.progress("the project must be built: " + d.Compiled)

@@ -194,7 +194,7 @@ func (p *pyproject) fromSources(dependencies []string) ([]string, error) {
 		}
 		table, ok := source.(map[string]any)
 		if !ok {
-			return nil, cannotRead(name, "multiple sources are not supported")
+			return nil, cannotRead(name, "multiple sources are not supported for one dependency")
 		}
 		if index, ok := table["index"].(string); ok {
 			for _, i := range p.Tool.UV.Index {

@@ -80,18 +80,18 @@ const maxInstalls = 2
 // New makes a Source.
 func New(config Config) (*Source, error) {
 	if config.Dir == "" {
-		return nil, fmt.Errorf("create source cache: no directory is set")
+		return nil, fmt.Errorf("cannot create source cache: no directory is set")
 	}
 	config.defaults()
 	watchRedirects()
 	dir, err := filepath.Abs(config.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("create source cache: %w", err)
+		return nil, fmt.Errorf("cannot create source cache: %w", err)
 	}
 	config.Dir = dir
 	for _, part := range []string{"mirrors", "checkouts", "environments", "locks"} {
 		if err := os.MkdirAll(filepath.Join(dir, part), 0o700); err != nil {
-			return nil, fmt.Errorf("create source cache: %w", err)
+			return nil, fmt.Errorf("cannot create source cache: %w", err)
 		}
 	}
 	program, _ := exec.LookPath("git") // without it only repositories on this machine cannot be read

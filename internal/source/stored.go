@@ -18,7 +18,7 @@ func storedAddress(name string) address {
 // fill adds the new commits of a stored repository to its mirror.
 func (m *mirror) fill(ctx context.Context) error {
 	if m.read == nil {
-		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "a stored repository (cluster:NAME) can be read only by a node of a network")
+		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "cannot read a stored repository (cluster:NAME) from outside the network that stores it")
 	}
 	known := ""
 	if r, err := m.repo.Reference(defaultReference, true); err == nil {

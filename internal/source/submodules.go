@@ -145,13 +145,13 @@ func placeSubmodules(dir string, parts []submodule) error {
 		}
 		next := target + ".part"
 		if err := os.RemoveAll(next); err != nil {
-			return fmt.Errorf("check out submodule %s: %w", part.path, err)
+			return fmt.Errorf("cannot check out submodule %s: %w", part.path, err)
 		}
 		if err := copyFiles(part.dir, next); err != nil {
-			return fmt.Errorf("check out submodule %s: %w", part.path, err)
+			return fmt.Errorf("cannot check out submodule %s: %w", part.path, err)
 		}
 		if err := errors.Join(os.Remove(target), os.Rename(next, target)); err != nil {
-			return fmt.Errorf("check out submodule %s: %w", part.path, err)
+			return fmt.Errorf("cannot check out submodule %s: %w", part.path, err)
 		}
 	}
 	return nil

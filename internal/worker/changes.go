@@ -151,7 +151,7 @@ func (d *dialogue) changes(body []byte) error {
 	defer d.mu.Unlock()
 	i := d.place(binary.BigEndian.Uint64(body))
 	if i < 0 || !d.sent[i].begun || d.sent[i].changes != nil {
-		return errors.New("the worker sent a call's state changes twice, or sent them when the call was not running")
+		return errors.New("protocol error: the worker sent a call's state changes twice, or while the call was not running")
 	}
 	d.sent[i].changes = changes
 	return nil

@@ -307,7 +307,7 @@ func removeContainer(dir string) error {
 	timer := time.AfterFunc(removalLimit, func() { _ = remove.Process.Kill() })
 	defer timer.Stop()
 	if out, err := remove.CombinedOutput(); err != nil && !strings.Contains(strings.ToLower(string(out)), "no such container") {
-		return fmt.Errorf("remove container %s: %w: %.300s", c.Name, err, out)
+		return fmt.Errorf("cannot remove container %s: %w: %.300s", c.Name, err, out)
 	}
 	return os.Remove(file)
 }

@@ -98,7 +98,7 @@ func (d *dialogue) Send(works ...Work) error {
 		d.next++
 	}
 	if err == nil && room < len(works) {
-		err = refused(works[room:], messages.Exhausted, "the worker already has %d calls", MaxSent)
+		err = refused(works[room:], messages.Exhausted, "the worker is busy: it already has %d calls", MaxSent)
 	}
 	return err
 }

@@ -337,7 +337,7 @@ func (d *Done) decode(body []byte) (err error) {
 	case missed:
 		turn, err := strconv.ParseUint(string(texts[0]), 10, 32)
 		if err != nil || turn == 0 {
-			return fmt.Errorf("the worker sent an invalid turn number in its request for a durable call's journal")
+			return fmt.Errorf("the worker requested an invalid entry of a durable call's history")
 		}
 		d.Outcome, d.Miss = 0, uint32(turn)
 	case messages.Outcome_SUSPENDED, messages.Outcome_TURN_CANCELLED:

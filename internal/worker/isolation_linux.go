@@ -102,14 +102,14 @@ func (a Apart) hide(program string) error {
 		return slices.ContainsFunc(hidden, func(dir string) bool { return dir == path || within(path, dir) })
 	}
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("create a mount namespace: %w", err)
+		return fmt.Errorf("cannot create a mount namespace: %w", err)
 	}
 	from := uintptr(unix.MS_PRIVATE)
 	if a.Space {
 		from = unix.MS_SLAVE // later mounts stay visible, as for other programs of the node's user
 	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|from, ""); err != nil {
-		return fmt.Errorf("detach from the node's mounts: %w", err)
+		return fmt.Errorf("cannot detach from the node's mounts: %w", err)
 	}
 	var all []shown // opened here, since a bind mount cannot cross namespaces
 	for i, path := range needs {
@@ -152,7 +152,7 @@ func (a Apart) hide(program string) error {
 	}
 	for _, dir := range hidden { // writes there would be lost silently
 		if err := unix.Mount("", dir, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY|unix.MS_NOSUID|unix.MS_NODEV, ""); err != nil {
-			return fmt.Errorf("make %s read-only: %w", dir, err)
+			return fmt.Errorf("cannot make %s read-only: %w", dir, err)
 		}
 	}
 	return os.Chdir(cwd) // by name, since the old directory still leads to hidden files

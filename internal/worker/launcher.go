@@ -76,7 +76,7 @@ type Launcher struct {
 // and their directories removed.
 func New(config Config) (*Launcher, error) {
 	if len(config.Watchdog) == 0 || config.Dir == "" {
-		return nil, fmt.Errorf("create worker launcher: the watchdog program and the working directory must be configured")
+		return nil, fmt.Errorf("cannot create worker launcher: the watchdog program and the working directory must be configured")
 	}
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
@@ -86,11 +86,11 @@ func New(config Config) (*Launcher, error) {
 	config.Limits.Traceback = orDefault(config.Limits.Traceback, messages.MaxTraceback)
 	dir, err := filepath.Abs(config.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("create worker launcher: %w", err)
+		return nil, fmt.Errorf("cannot create worker launcher: %w", err)
 	}
 	config.Dir = dir
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("create worker launcher: %w", err)
+		return nil, fmt.Errorf("cannot create worker launcher: %w", err)
 	}
 	l := &Launcher{config: config, running: map[*Process]struct{}{}, loops: map[string]*loops{}}
 	if err := l.endEarlierRun(); err != nil {
@@ -127,12 +127,12 @@ func (l *Launcher) writeRunner() error {
 		err = addSDK(files, sum, typescript.Package, "node_modules/")
 	}
 	if err != nil {
-		return fmt.Errorf("read the worker's runner script: %w", err)
+		return fmt.Errorf("cannot read the worker's runner script: %w", err)
 	}
 	dir := filepath.Join(l.config.Dir, "runner-"+hex.EncodeToString(sum.Sum(nil)[:6]))
 	for name, text := range files {
 		if err := writeFile(filepath.Join(dir, name), text); err != nil {
-			return fmt.Errorf("write the worker's runner script: %w", err)
+			return fmt.Errorf("cannot write the worker's runner script: %w", err)
 		}
 	}
 	l.runner = dir
@@ -187,7 +187,7 @@ func newMark() mark {
 func (l *Launcher) endEarlierRun() error {
 	entries, err := os.ReadDir(l.config.Dir)
 	if err != nil {
-		return fmt.Errorf("find workers of a previous run: %w", err)
+		return fmt.Errorf("cannot find leftover workers from before the node restarted: %w", err)
 	}
 	var marks []mark
 	var dirs []string
@@ -204,14 +204,14 @@ func (l *Launcher) endEarlierRun() error {
 	}
 	l.config.Logger.Info("stopping workers of a previous run", "workers", len(marks))
 	if left := endMarked(marks); left > 0 {
-		return fmt.Errorf("cannot stop the workers of a previous run: %d processes could not be killed", left)
+		return fmt.Errorf("cannot stop leftover workers from before the node restarted: %d processes could not be killed", left)
 	}
 	for _, m := range marks {
 		_ = l.config.Groups.remove(m.group()) // none may have been there
 	}
 	for _, dir := range dirs {
 		if err := removeAll(dir); err != nil {
-			return fmt.Errorf("remove the files of a previous worker: %w", err)
+			return fmt.Errorf("cannot remove the files of a previous worker: %w", err)
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ const rlimitLocks = 10
 // killed leaves behind comes to the node.
 func BecomeSubreaper() error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("become subreaper: %w", err)
+		return fmt.Errorf("cannot adopt orphaned child processes (PR_SET_CHILD_SUBREAPER): %w", err)
 	}
 	return nil
 }

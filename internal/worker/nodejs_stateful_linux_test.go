@@ -102,7 +102,7 @@ exports.Cart = class Cart {
 		{plain, "map", "", nil, `BAD_RESULT bad_result: Cart.map: this.items.seen is of type Map, which JSON cannot restore…`},
 		{plain, "huge", "", nil, `BAD_RESULT bad_result: Cart.huge: state is too large…`},
 		{plain, "flood", "", nil, `BAD_RESULT bad_result: Cart.flood: the method submitted 257 calls (limit 256)…`},
-		{plain, "waits", "", nil, `EXCEPTION TypeError: a call is sent after its method commits…`},
+		{plain, "waits", "", nil, `EXCEPTION TypeError: an actor method cannot await or return a call…`},
 		{plain, "clear", "", nil, `OK null deleted`},
 		{plain, "gone", "", nil, `EXCEPTION ReferenceError: module functions has no method Cart.gone…`},
 	} {

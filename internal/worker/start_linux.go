@@ -126,13 +126,13 @@ func (p *Process) spawn(ctx context.Context, env messages.Environment) (report *
 		return nil, err
 	}
 	if env.Variables, err = p.writeSecrets(env); err != nil {
-		return nil, fmt.Errorf("write the worker's secret files: %w", err)
+		return nil, fmt.Errorf("cannot write the worker's secret files: %w", err)
 	}
 	if p.watchdog, err = p.command(env, &s); err != nil {
 		return nil, err
 	}
 	if err := p.groups.make(p.mark.group()); err != nil {
-		return nil, fmt.Errorf("create the worker's cgroup: %w", err)
+		return nil, fmt.Errorf("cannot create the worker's cgroup: %w", err)
 	}
 	if err := p.watchdog.Start(); err != nil {
 		return nil, err

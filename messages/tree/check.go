@@ -59,17 +59,17 @@ func (p *Part) wrong(path string) string {
 	case len(p.Name) > messages.MaxName:
 		return fmt.Sprintf("the name is too long: %d bytes (limit %d)", len(p.Name), messages.MaxName)
 	case p.OnError != nil && path != "":
-		return "on_error is allowed only on the root; use or_else on other parts"
+		return "on_error is allowed only on the root of the workflow; use or_else on other parts"
 	case p.Data != nil && path != "":
 		return "data (with_input in Python) is allowed only on the root; use args on a step and over on a map"
 	case p.Kind == KindStep && p.Socket == "":
-		return "the step does not name a socket"
+		return "the step does not specify which socket to call"
 	case p.Kind != KindStep && (p.Spread || p.Priority != 0 || p.Policy != nil):
 		return fmt.Sprintf("spread, priority, retries and timelimit apply only to calls, not to %s", p.Kind)
 	case p.Kind != KindParallel && p.Kind != KindMap && (p.Concurrency != 0 || p.Errors != ""):
-		return fmt.Sprintf("concurrency and errors apply only to lists, not to %s", p.Kind)
+		return fmt.Sprintf("the options concurrency and errors apply only to lists, not to %s", p.Kind)
 	case p.Kind != KindEvent && p.Gives != "":
-		return fmt.Sprintf("gives applies only to events, not to %s", p.Kind)
+		return fmt.Sprintf("\"gives\" applies only to events, not to %s", p.Kind)
 	case p.Kind != KindEvent && (p.Title != "" || p.Form != nil):
 		return fmt.Sprintf("title and form apply only to events, not to %s", p.Kind)
 	case len(p.Title) > messages.MaxName:
@@ -79,11 +79,11 @@ func (p *Part) wrong(path string) string {
 	case messages.HasBlobs(p.Form):
 		return "form cannot contain files or stored blobs"
 	case p.NoInput && p.Spread:
-		return "spread cannot be used on a step that ignores its input"
+		return "the option spread cannot be used on a step that ignores its input"
 	case p.Kind == KindEvent && (p.Event == "" || len(p.Event) > messages.MaxName):
 		return fmt.Sprintf("an event name must be 1 to %d bytes long", messages.MaxName)
 	case p.Kind == KindEvent && !slices.Contains([]string{"", GivesInput, GivesAnswer, GivesBoth}, p.Gives):
-		return fmt.Sprintf("gives must be input, answer or both, not %q", p.Gives)
+		return fmt.Sprintf("invalid value for \"gives\": must be input, answer or both, not %q", p.Gives)
 	case p.Concurrency < 0 || p.Concurrency > MaxConcurrency:
 		return fmt.Sprintf("invalid concurrency %d: must be between 1 and %d", p.Concurrency, MaxConcurrency)
 	}
@@ -94,7 +94,7 @@ func (p *Part) wrong(path string) string {
 	case "", Stop, Finish, Collect:
 		return ""
 	}
-	return fmt.Sprintf("errors must be stop, finish or collect, not %q", p.Errors)
+	return fmt.Sprintf("invalid value for \"errors\": must be stop, finish or collect, not %q", p.Errors)
 }
 
 // policyProblem returns the reason why a step's overrides are invalid, or "".

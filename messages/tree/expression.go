@@ -118,11 +118,11 @@ func LocationOf(err error) *messages.Location {
 func (p *Part) checkExpressions(path string) error {
 	switch {
 	case len(p.Computed) > 0 && p.Kind != KindStep:
-		return &Error{path, fmt.Sprintf("with applies only to calls, not to %s", p.Kind)}
+		return &Error{path, fmt.Sprintf("\"with\" applies only to calls, not to %s", p.Kind)}
 	case len(p.Computed) > 0 && p.Spread:
 		return &Error{path, "spread cannot be used together with the key \"with\", because a step with computed arguments does not receive the incoming value"}
 	case len(p.Computed) > MaxComputed:
-		return &Error{path, fmt.Sprintf("with has too many arguments: %d (limit %d)", len(p.Computed), MaxComputed)}
+		return &Error{path, fmt.Sprintf("\"with\" has too many arguments: %d (limit %d)", len(p.Computed), MaxComputed)}
 	case p.Kind == KindSwitch && (len(p.Conditions) == 0 || len(p.Conditions) > MaxBranches):
 		return &Error{path, fmt.Sprintf("a switch needs 1 to %d branches with a condition, but has %d", MaxBranches, len(p.Conditions))}
 	}
@@ -139,7 +139,7 @@ func (p *Part) checkExpressions(path string) error {
 		reason := ""
 		switch {
 		case computed && p.Named[name] != nil:
-			reason = "the argument is also in named"
+			reason = "the argument is set in both \"with\" and \"named\""
 		case len(e.Text) > limit:
 			reason = fmt.Sprintf("the text is too long: %d bytes (limit %d)", len(e.Text), limit)
 		case strings.TrimSpace(e.Text) == "" && p.Kind != KindTemplate:
@@ -229,16 +229,16 @@ func (r reader) branch(f *form, i, depth int) error {
 				return err
 			}
 		case key == ElseLabel:
-			return &Error{f.path, fmt.Sprintf("branch %d has the key else; put else next to switch, outside the list of branches", i)}
+			return &Error{f.path, fmt.Sprintf("branch %d has the key \"else\"; put \"else\" next to \"switch\", outside the list of branches", i)}
 		default:
-			return &Error{f.path, fmt.Sprintf("branch %d has the unexpected key %q; a branch has one if and one then", i, key)}
+			return &Error{f.path, fmt.Sprintf("branch %d has the unexpected key %q; a branch has one \"if\" and one \"then\"", i, key)}
 		}
 	}
 	if _, err := r.Token(); err != nil {
 		return syntax(f.path, err)
 	}
 	if condition == nil || then == nil {
-		return &Error{f.path, fmt.Sprintf("branch %d needs both if and then", i)}
+		return &Error{f.path, fmt.Sprintf("branch %d needs both \"if\" and \"then\"", i)}
 	}
 	f.conditions, f.members = append(f.conditions, string(*condition)), append(f.members, then)
 	return nil

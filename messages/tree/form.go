@@ -225,7 +225,7 @@ func (f *form) mapping(p *Part) (err error) {
 	p.Parts = []*Part{f.each}
 	if p.OverExpr = f.over.expr; f.seen["over"] && p.OverExpr == "" {
 		if f.over.list == nil {
-			return &Error{f.path, "over must be a list or an expression; omit it to map over the input"}
+			return &Error{f.path, "\"over\" must be a list or an expression; omit it to map over the input"}
 		}
 		p.Over, err = join(f.over.list)
 	}

@@ -24,7 +24,7 @@ func TestKeysOfOtherToolsGetHints(t *testing.T) {
 		"{run: a, args: {to: bob}}": "named", "{name: a}": "has no action", "{run: a, map: b}": "has run and map",
 		"{run: a, cron: x}": "saved workflow", "shop.pay: {retries: 3}": "{run: shop.pay, …}",
 		"task: a": "did you mean run?", "{segment: a, size: 2}": "needs an explicit list of tuples", "{segment: a, size: 2, over: [[1]]}": "needs an explicit list of tuples",
-		"map: a\nover:\n": "over must be a list", "name: a\npipeline:\n  - run: a\n   args: [1]": "line 4",
+		"map: a\nover:\n": "\"over\" must be a list", "name: a\npipeline:\n  - run: a\n   args: [1]": "line 4",
 	} {
 		if _, err := ReadYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)

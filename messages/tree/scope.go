@@ -62,7 +62,7 @@ func (b *numbering) variable(n uint32, name string) (v *messages.Variable, reaso
 	case VarInput:
 	case VarItem:
 		if len(b.bodies) == 0 {
-			return nil, "item is available only inside a map or a filter"
+			return nil, "the variable \"item\" is available only inside a map or a filter"
 		}
 		from = b.bodies[len(b.bodies)-1]
 	default:

@@ -47,7 +47,7 @@ const lockWait = time.Second
 func open(path string, create bool) (s *raftboltdb.BoltStore, err error) {
 	if !create {
 		if err := check(path); errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("open %s: file is missing: %w", path, raftstore.ErrCorrupt)
+			return nil, fmt.Errorf("cannot open %s: file is missing: %w", path, raftstore.ErrCorrupt)
 		} else if err != nil {
 			return nil, err
 		}

@@ -90,7 +90,7 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 	}
 	format, err := formatToOpen(dir, on)
 	if err != nil {
-		return nil, fmt.Errorf("open state store %s: %w", dir, failure(err))
+		return nil, fmt.Errorf("cannot open state store %s: %w", dir, failure(err))
 	}
 	on = vfs.OnDiskFull(on, diskFull(logger))
 	cache := pebble.NewCache(cacheSize)
@@ -125,7 +125,7 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 	db, err := pebble.Open(dir, options)
 	if err != nil {
 		cache.Unref()
-		return nil, fmt.Errorf("open state store %s: %w", dir, failure(err))
+		return nil, fmt.Errorf("cannot open state store %s: %w", dir, failure(err))
 	}
 	return &Store{db: db, cache: cache, kinds: kinds, ending: make(chan struct{}), readOnly: readOnly, snapshots: map[uint64]struct{}{}}, nil
 }

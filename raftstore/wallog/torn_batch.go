@@ -40,12 +40,12 @@ func dropTorn(f types.WritableFile) error {
 	for at := end; ; at += int64(len(b)) {
 		n, err := f.ReadAt(b, at)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return fmt.Errorf("read data after the last batch: %w", err)
+			return fmt.Errorf("cannot read data after the last batch: %w", err)
 		}
 		if from, to := written(b[:n]); from < to {
 			torn = true
 			if _, err := f.WriteAt(none[from:to], at+int64(from)); err != nil {
-				return fmt.Errorf("clear partially written batch: %w", err)
+				return fmt.Errorf("cannot clear partially written batch: %w", err)
 			}
 		}
 		if err != nil {
@@ -79,7 +79,7 @@ func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
 	for head := make([]byte, frameHeader); ; {
 		if n, err := f.ReadAt(head, at); n < frameHeader {
 			if err != io.EOF {
-				return 0, fmt.Errorf("read frame at %d: %w", at, err)
+				return 0, fmt.Errorf("cannot read frame at %d: %w", at, err)
 			}
 			break
 		}
@@ -100,7 +100,7 @@ func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
 	}
 	got := crc32.New(castagnoli)
 	if _, err := io.Copy(got, io.NewSectionReader(f, before, end-frameHeader-before)); err != nil {
-		return 0, fmt.Errorf("read the last batch: %w", err)
+		return 0, fmt.Errorf("cannot read the last batch: %w", err)
 	}
 	if got.Sum32() != sum {
 		return before, nil
@@ -119,7 +119,7 @@ func indexIsValid(f io.ReaderAt, s types.SegmentInfo) (bool, error) {
 		if errors.Is(err, io.EOF) {
 			return false, nil
 		}
-		return false, fmt.Errorf("read the index: %w", err)
+		return false, fmt.Errorf("cannot read the index: %w", err)
 	}
 	for last := uint32(0); len(b) > 0; b = b[4:] {
 		next := binary.LittleEndian.Uint32(b)

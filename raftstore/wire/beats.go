@@ -43,7 +43,7 @@ func readBeats(b []byte) (beats []Beat, err error) {
 		beats = append(beats, beat)
 	}
 	if r.bad {
-		return nil, fmt.Errorf("read heartbeats: %w", errForm)
+		return nil, fmt.Errorf("cannot read heartbeats: %w", errForm)
 	}
 	return beats, nil
 }
@@ -71,7 +71,7 @@ func readEchoes(b []byte) (echoes []Echo, err error) {
 		echoes = append(echoes, e)
 	}
 	if r.bad {
-		return nil, fmt.Errorf("read echoes: %w", errForm)
+		return nil, fmt.Errorf("cannot read heartbeat responses: %w", errForm)
 	}
 	return echoes, nil
 }

@@ -79,7 +79,7 @@ func (s *Stream) frame() ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxHead {
-		return nil, fmt.Errorf("read %d bytes: %w", n, errForm)
+		return nil, fmt.Errorf("cannot read %d bytes: %w", n, errForm)
 	}
 	b := make([]byte, n)
 	_, err := io.ReadFull(s.in, b)

@@ -101,7 +101,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 		{"add processor -n p -g " + repository + " -m pyfi.processors.sampel", 3, []string{"pyfi.processors.sampel", "available: " + sample}},
 		{"spawn -g " + repository + " -m pyfi.processors.sampel", 3, []string{"available: " + sample}},
 		// Data.
-		{"task run -s " + doThis + " -d @large", 2, []string{"data over the limit", "64 MiB"}},
+		{"task run -s " + doThis + " -d @large", 2, []string{"too large: ", "64 MiB"}},
 		{"task run -s " + doThis + " -d NaN", 2, []string{"NaN"}},
 		{"run " + doThis, 2, []string{"do_this(message, *args)", "missing message"}},
 		{"run " + doThis + " 1 masage=2", 2, []string{"do_this(message, *args)", "masage"}},

@@ -48,7 +48,7 @@ func TestLargeValues(t *testing.T) {
 	t.Run("over the limit", func(t *testing.T) {
 		text := largeText("over", messages.MaxValue+1)
 		_, err := l.c.Submit(t.Context(), &messages.RunRequest{Socket: source, Data: &text})
-		if err == nil || !strings.Contains(err.Error(), "data over the limit") || !strings.Contains(err.Error(), "64 MiB") {
+		if err == nil || !strings.Contains(err.Error(), "too large: ") || !strings.Contains(err.Error(), "64 MiB") {
 			t.Errorf("64 MiB and one byte: %v", err)
 		}
 	})

@@ -27,7 +27,7 @@ test("single sign-on returns to the page that was opened", async () => {
   await assertAccessible(page);
   provider.groups = ["guests"];
   await button.click();
-  await page.getByText("none of your groups has a role").waitFor();
+  await page.getByText("none of your groups at the identity provider has a role").waitFor();
   provider.groups = ["staff"];
   await button.click();
   await page.locator(".who summary", { hasText: "oidc:ada" }).waitFor();

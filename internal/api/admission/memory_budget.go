@@ -141,7 +141,7 @@ func (h *Reservation) ReserveAnswer(ctx context.Context, n int64) error {
 		if err := ctx.Err(); errors.Is(err, context.Canceled) {
 			return err
 		}
-		return h.Client.short("answer", "no memory became available within %v: responses in flight are limited to %d bytes, and this one needs %d more",
+		return h.Client.short("answer", "node is overloaded: no memory became available within %v (responses are limited to %d bytes in total, and this one needs %d more)",
 			time.Since(began).Round(10*time.Millisecond), MaxAnswers, n)
 	}
 	h.mu.Lock()

@@ -114,7 +114,7 @@ func (p *Client) stalls(t *traffic, over <-chan struct{}) bool {
 
 // stalled is what the request gets of a client that sent no more of it.
 func stalled() *messages.Error {
-	return messages.Errorf(messages.Deadline, "read request", "", "the client stopped sending the request body for %v, so the node dropped the request to free memory", stalledAfter).
+	return messages.Errorf(messages.Deadline, "read request", "", "request timed out: the client stopped sending the request body for %v", stalledAfter).
 		WithHint("retry the request")
 }
 

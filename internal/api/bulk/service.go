@@ -37,7 +37,7 @@ func New(tasks *tasks.Service, calls *calls.Service, cluster backend.Cluster, wa
 
 func checkCount(op string, n int) error {
 	if n < 1 || n > MaxItems {
-		return messages.Errorf(messages.Invalid, op, "", "the request has %d items (must be 1 to %d)", n, MaxItems)
+		return messages.Errorf(messages.Invalid, op, "", "invalid number of items in the request: %d (must be 1 to %d)", n, MaxItems)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func (s *Service) CancelCalls(ctx context.Context, request *connect.Request[mess
 	} else if request.Msg.WaitingOnly {
 		return nil, messages.Errorf(messages.Invalid, "cancel", "calls", "the field waiting_only can be used only when calls are selected by tags")
 	} else if len(ids) == 0 || len(ids) > messages.MaxDead {
-		return nil, messages.Errorf(messages.Invalid, "cancel", "calls", "the request has %d call IDs (must be 1 to %d)", len(ids), messages.MaxDead)
+		return nil, messages.Errorf(messages.Invalid, "cancel", "calls", "invalid number of call IDs: %d (must be 1 to %d)", len(ids), messages.MaxDead)
 	}
 	response := &messages.CancelCallsResponse{Calls: make([]*messages.CancelledCall, len(ids))}
 	var cancelling errgroup.Group

@@ -85,13 +85,13 @@ func unfilled(c *messages.ConfigureSocket) (arguments []string) {
 
 func (p *plan) warnOf(c *Change, after kv.View) {
 	if c.Before != nil && c.Action == Alter && c.Before.document != "" && c.Before.document != p.document.Name {
-		p.warn("%s %s is managed by document %s, which may revert this change", c.Kind.Word(), c.Name, c.Before.document)
+		p.warn("%s %s is managed by compose file %s, which may revert this change", c.Kind.Word(), c.Name, c.Before.document)
 	}
 	if c.Kind != messages.Kind_KIND_PROCESSOR {
 		return
 	}
 	if repository := c.Before.secret(); repository != redacted(repository) && (c.Action == Remove || c.After.secret() != redacted(repository) && c.After.secret() != repository) {
-		p.warn("the repository credentials of processor %s are not saved in any document; to undo this change, you must provide them again", c.Name)
+		p.warn("the repository credentials of processor %s are not saved in any compose file; to undo this change, you must provide them again", c.Name)
 	}
 	o, there := model.Get(after, c.Kind, c.Name)
 	if short := o.GetProcessor().GetShortfall(); there && short > 0 && c.Action != Remove {

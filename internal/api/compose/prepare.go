@@ -247,7 +247,7 @@ func (p *plan) tooLargeError(size int) error {
 		}
 	}
 	return messages.Errorf(messages.Exhausted, composing, p.document.Name, "the changes are too large to apply at once: %d KiB (limit %d KiB)", size>>10, maxEntry>>10).
-		WithHint("move everything after %s into a second document, and apply it next", last)
+		WithHint("move everything after %s into a second compose file, and apply it next", last)
 }
 
 // located adds the position in the document to an error.

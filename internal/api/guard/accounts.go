@@ -38,7 +38,7 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 			return messages.Errorf(messages.Invalid, op, "user "+name, "%s cannot be set", hashField).WithHint("set %s", passwordField)
 		}
 		if m.Kind == messages.Kind_KIND_TOKEN && expires(g.tokenOfCaller(ctx)) {
-			return messages.Errorf(messages.Denied, op, "token "+name, "you cannot change when a token expires, because your own token has a fixed expiry time").WithHint("log in with `flowcli login`")
+			return messages.Errorf(messages.Denied, op, "token "+name, "permission denied: cannot change a token's expiry while you are using a token with a fixed expiry time").WithHint("log in with `flowcli login`")
 		}
 		if err := g.checkOldPassword(ctx, m); err != nil {
 			return err
@@ -210,7 +210,7 @@ func (g *Guard) gives(ctx context.Context, op, name string, object *messages.Obj
 		return nil
 	})
 	if own && len(who.Only) > 0 && object.GetUser().GetPassword() != "" {
-		return messages.Errorf(messages.Denied, op, "user "+name, "a restricted token cannot set a password, because the password would grant more permissions than the token").WithHint("log in first: flowcli login")
+		return messages.Errorf(messages.Denied, op, "user "+name, "cannot set a password while using a restricted token (one with limited permissions)").WithHint("log in first: flowcli login")
 	}
 	return cmp.Or(err, who.covers(op, name, given))
 }

@@ -77,7 +77,7 @@ func splitToken(token string) (name, secret string) {
 }
 
 // authRequired returns the error for a request without a token.
-var authRequired = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "authentication required: this network is closed, and the request has no credentials").
+var authRequired = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "authentication required: the request has no credentials").
 	WithHint("log in with `flowcli login`, or send a token: curl -H \"Authorization: Bearer $(flowcli token)\"")}
 
 func badToken(format string, args ...any) error {
@@ -132,7 +132,7 @@ func (g *Guard) find(p *policy, c *caller, now int64) (*identity, error) {
 	who := p.ids[o.GetToken().User].identity()
 	who.token, who.Only = o, access.Grants(o.GetToken().Privileges)
 	if len(who.Only) == 0 && len(o.GetToken().Privileges) > 0 {
-		return nil, badToken("the token %s is limited to permissions that this node does not recognize", name)
+		return nil, badToken("the token %s cannot be used: this node does not recognize any of its permissions", name)
 	}
 	return who, nil
 }

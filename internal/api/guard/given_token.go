@@ -15,7 +15,7 @@ func (g *Guard) checkGivenToken(ctx context.Context, token string) error {
 	const op = "add token"
 	switch {
 	case !g.MayAll(ctx):
-		return messages.Errorf(messages.Denied, op, "", "only admins can supply their own token instead of having the network generate one").WithHint("omit --from-file")
+		return messages.Errorf(messages.Denied, op, "", "only admins can choose the value of a new token").WithHint("omit --from-file")
 	case !givenToken.MatchString(token):
 		return messages.Errorf(messages.Invalid, op, "", "the token does not have the form %sNAME_SECRET", tokenPrefix).
 			WithHint("NAME is 12 lowercase letters or digits, and SECRET is 32 to 128 random letters or digits")

@@ -16,7 +16,7 @@ func (g *Guard) sealJoinToken(ctx context.Context, name string, t *messages.Join
 	t.Value, t.Sealed, t.Fingerprint = "", nil, nil
 	switch {
 	case g.config.Invites == nil || g.config.Seal == nil:
-		return messages.Errorf(messages.Invalid, op, name, "join tokens are not needed: this network has no secret, so worker nodes join it without a token").
+		return messages.Errorf(messages.Invalid, op, name, "join tokens are not needed: this network does not authenticate its nodes").
 			WithHint("start the node with: flow-node --role worker --join HOST:PORT")
 	case len(value) < messages.MinJoinToken || len(value) > messages.MaxJoinToken || strings.ContainsFunc(value, unicode.IsSpace):
 		return messages.Errorf(messages.Invalid, op, name, "a join token must be %d to %d bytes of random text without spaces (got %d bytes)", messages.MinJoinToken, messages.MaxJoinToken, len(value))

@@ -34,7 +34,7 @@ func (p *policy) checkLineage(token *messages.Object, now int64) error {
 	}
 	for name := token.GetToken().Parent; name != ""; name = p.tokens[name].GetToken().Parent {
 		if parent := p.tokens[name]; parent == nil || p.checkToken(parent, now) != nil {
-			return badToken("the token %s was created with the token %s, which was revoked or has expired", token.Name, name)
+			return badToken("the token %s is no longer valid: it was created with the token %s, which was revoked or has expired", token.Name, name)
 		}
 	}
 	return nil
@@ -44,7 +44,7 @@ func (p *policy) checkLineage(token *messages.Object, now int64) error {
 func (p *policy) checkToken(token *messages.Object, now int64) error {
 	switch of := p.ids[token.GetToken().User]; {
 	case of == nil || !of.object.Enabled:
-		return badToken("the user of the token %s is disabled or deleted", token.Name)
+		return badToken("the token %s belongs to a user who is disabled or deleted", token.Name)
 	case ended(token, now):
 		return expired(token)
 	case token.Created <= of.object.GetUser().NotBefore:
@@ -82,7 +82,7 @@ func limitExpiry(op string, by *messages.Object, ends int64, chosen bool) (int64
 	case !expires(by) || ends != 0 && ends <= limit:
 		return ends, nil
 	case chosen:
-		return 0, messages.Errorf(messages.Denied, op, "", "a new token or invitation cannot outlast your own token, which expires at %s UTC", expiryText(by)).
+		return 0, messages.Errorf(messages.Denied, op, "", "the requested lifetime is too long: it cannot exceed that of your own token, which expires at %s UTC", expiryText(by)).
 			WithHint("choose a shorter time with --for, or log in with `flowcli login`")
 	}
 	return limit, nil

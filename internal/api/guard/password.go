@@ -41,7 +41,7 @@ const (
 // hashPassword returns the stored form of a password.
 func hashPassword(password string) ([]byte, error) {
 	if n := len(password); n < shortestPassword || n > longestPassword {
-		return nil, messages.Errorf(messages.Invalid, "set password", "", "the password has %d bytes (must be %d to %d)", n, shortestPassword, longestPassword)
+		return nil, messages.Errorf(messages.Invalid, "set password", "", "invalid password length: %d bytes (must be %d to %d)", n, shortestPassword, longestPassword)
 	}
 	salt := make([]byte, saltBytes)
 	rand.Read(salt)

@@ -79,7 +79,7 @@ func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
 		})
 	}
 	if who == nil && err == nil {
-		err = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "the token belongs to a worker that has exited or runs on another node").
+		err = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "the token is not valid here: it belongs to a worker that has exited or runs on another node").
 			WithHint("a function's FLOW_TOKEN is only valid at its FLOW_API; for other programs, create a token with `flowcli token add`")}
 	}
 	return who, err
@@ -94,7 +94,7 @@ func (who *identity) grantHint(right access.Right, names []string) string {
 	if processor, ok := strings.CutPrefix(who.Name, functionsOf); ok {
 		to = "-p " + processor
 	} else if who.bound != nil {
-		return "a processor's password can only run its sockets; use a token from `flowcli login`"
+		return "a processor's password only allows calling that processor's sockets; use a token from `flowcli login`"
 	}
 	return fmt.Sprintf("ask a user who can grant permissions to run: flowcli add privilege %s -n %s%s", to, right, onNames(names))
 }
@@ -110,7 +110,7 @@ func (g *Guard) allowCode(ctx context.Context, who *identity, need access.Need) 
 			o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, need.Name[:at]) // a new function, named PROCESSOR.FUNCTION
 		}
 		lacks := func(right access.Right, names []string, what string) error {
-			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "the new code would have access to %s, so %s needs the permission %s", what, who.Name, right).
+			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "permission denied: the new code would have access to %s, so %s needs the permission %s", what, who.Name, right).
 				WithHint("%s", who.grantHint(right, names))
 		}
 		for _, name := range model.SecretsOf(view, o) {

@@ -160,7 +160,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 	case err != nil && (s.closed(p) || known(ctx) != nil):
 		return nil, err
 	case err == nil && who.bound != nil && (name == "" || name == who.Name):
-		return nil, messages.Errorf(messages.Denied, "add token", who.Name, "tokens can only be created for users").WithHint("flowcli add user -n NAME --service")
+		return nil, messages.Errorf(messages.Denied, "add token", who.Name, "tokens can only be created for users, not for processors").WithHint("flowcli add user -n NAME --service")
 	case err == nil && name == "":
 		name = who.Name
 	case name == "":
@@ -186,7 +186,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 	if s.closed(p) && who != nil {
 		for _, grant := range u.Grants { // a token acts for its user
 			if who.Name != name && !who.Within(grant) {
-				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the token would grant the permission %[2]s, which %[1]s does not have", who.Name, grant)
+				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "cannot create the token: it would grant the permission %[2]s, which %[1]s does not have", who.Name, grant)
 			}
 		}
 		if who.Name == name && len(who.Only) > 0 && len(m.Privileges) == 0 {
@@ -315,8 +315,8 @@ func (g *Guard) propose(ctx context.Context, m proto.Message) error {
 // inviteTTL is the default lifetime of an invite.
 const inviteTTL = time.Hour
 
-var noSecret = messages.Errorf(messages.Invalid, "invite", "node", "this network has no secret, so new nodes do not need an invitation; start the new node with --join HOST:PORT").
-	WithHint("a network bootstrapped with `node --access closed` has a secret")
+var noSecret = messages.Errorf(messages.Invalid, "invite", "node", "no invitation is needed, because this network does not authenticate its nodes; start the new node with --join HOST:PORT").
+	WithHint("only networks that were created with `flow-node --access closed` use invitations")
 
 func (s service) Invite(ctx context.Context, request *connect.Request[messages.InviteRequest]) (*connect.Response[messages.Invitation], error) {
 	if s.config.Invites == nil {
@@ -335,7 +335,7 @@ func (s service) Invite(ctx context.Context, request *connect.Request[messages.I
 
 func (s service) Rotate(ctx context.Context, _ *connect.Request[messages.RotateRequest]) (*connect.Response[messages.RotateResponse], error) {
 	if s.config.Rotate == nil {
-		return nil, messages.Errorf(messages.Invalid, "rotate", "the network's secret", "this network has no secret").WithHint("only closed networks have one; see docs/operations/security.md")
+		return nil, messages.Errorf(messages.Invalid, "rotate", "the network's secret", "this network has no secret to rotate").WithHint("only networks that require authentication have a secret; see docs/operations/security.md")
 	}
 	return rpc.Respond(s.config.Rotate(ctx))
 }

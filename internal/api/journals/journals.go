@@ -17,7 +17,7 @@ func (s *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 	const op = "read journal of"
 	m := request.Msg
 	if m.Rows > messages.MaxPageRows {
-		return nil, messages.Errorf(messages.Invalid, op, "call "+m.Id, "the page size must be at most %d turns, got %d", messages.MaxPageRows, m.Rows)
+		return nil, messages.Errorf(messages.Invalid, op, "call "+m.Id, "the page size must be at most %d journal entries (turns), got %d", messages.MaxPageRows, m.Rows)
 	}
 	id, index, err := s.locate(ctx, op, m.Id, durableFunctions)
 	if err != nil {
@@ -57,11 +57,11 @@ func (s *Service) Upgrade(ctx context.Context, request *connect.Request[messages
 	case err != nil:
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	case journal.Upgrading:
-		return nil, messages.Errorf(messages.Deadline, op, subject, "the replay did not complete within %v", limit).
+		return nil, messages.Errorf(messages.Deadline, op, subject, "replaying the call on the new code did not complete within %v", limit).
 			WithHint("the upgrade is still pending; `flowcli explain call %s` shows what the call is waiting for", m.Id)
 	case journal.UpgradeError != "":
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the current code does not match the call's journal (its recorded history): %s", journal.UpgradeError).
-			WithHint("the call stays on its pinned code")
+			WithHint("the call continues to use its previous code")
 	}
 	return connect.NewResponse(journal), nil
 }
@@ -82,7 +82,7 @@ func (s *Service) journal(ctx context.Context, id messages.CallID, index uint64,
 		return nil, err
 	}
 	if !response.GetCall().GetKind().Durable() {
-		return nil, messages.Errorf(messages.Invalid, "", "", "the call has no journal because its function is not durable")
+		return nil, messages.Errorf(messages.Invalid, "", "", "the call has no journal (replay history) because its function is not durable")
 	}
 	journal := response.Journal
 	if journal == nil {

@@ -93,7 +93,7 @@ func parseState(op, subject, text string) ([]byte, error) {
 	case err != nil:
 		return nil, invalid("%v", err).WithHint("the state must be valid JSON")
 	case !bytes.HasPrefix(state.Bytes(), []byte("{")):
-		return nil, invalid("the state must be a JSON object").WithHint(`its members are the actor's attributes, such as {"count": 0}`)
+		return nil, invalid("the state must be a JSON object").WithHint(`the object's fields are the actor's attributes, such as {"count": 0}`)
 	case state.Len() > messages.MaxState:
 		return nil, invalid("the state is too large: %d bytes (limit %d)", state.Len(), messages.MaxState)
 	}
@@ -118,7 +118,7 @@ func (s *Actors) actor(ctx context.Context, op, name, id string, change *message
 		record := &messages.RecordEdit{Kind: c.processor.Kind, Name: c.processor.Id, Field: subjectOf(c.name, id)}
 		err = s.edit(bounded, c.processor.GetProcessor().Partition, change, record)
 		if errors.Is(err, messages.NotFound) {
-			err = messages.Errorf(messages.Conflict, op, subject, "the actor class has no sockets yet").WithHint("run flowcli spawn, which adds a socket for each method")
+			err = messages.Errorf(messages.Conflict, op, subject, "the actor class cannot be used yet: its methods have no sockets").WithHint("run flowcli spawn, which adds a socket for each method")
 		}
 	}
 	if err != nil {
@@ -138,7 +138,7 @@ func (s *Actors) class(ctx context.Context, op, name string) (c class, err error
 	}
 	processor, className := messages.SplitClass(name)
 	if processor == "" || className == "" {
-		return c, messages.Errorf(messages.Invalid, op, "class "+name, "a class must be named as PROCESSOR.CLASS, such as shop.Cart")
+		return c, messages.Errorf(messages.Invalid, op, "class "+name, "invalid class name: must be PROCESSOR.CLASS, such as shop.Cart")
 	}
 	c.name = className
 	err = s.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {

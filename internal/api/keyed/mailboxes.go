@@ -77,7 +77,7 @@ func checkOverride(op, subject string, socket *messages.Socket, m *messages.Conf
 	case !limits && m.Paused == nil && !m.Clear:
 		return invalid("no change was specified").WithHint("set concurrency, rate, paused or clear")
 	case limits && socket.Kind.Method():
-		return invalid("an actor runs one call at a time, so its mailbox can only be paused or resumed")
+		return invalid("cannot change the limits of an actor: an actor runs one call at a time, and can only be paused or resumed")
 	case m.GetConcurrency() < 0:
 		return invalid("concurrency must not be negative, got %d", m.GetConcurrency()).WithHint("0 means no limit")
 	case err != nil:
@@ -97,7 +97,7 @@ func (s *Mailboxes) socket(ctx context.Context, op, name string) (o *messages.Ob
 			return refusal
 		}
 		if socket := o.GetSocket(); !socket.Keyed() && !socket.Kind.Method() && (!socket.Ordered || !socket.Kind.Durable()) {
-			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "the socket has no keyed mailboxes (one mailbox for each value of an argument)").
+			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "the socket does not group its calls by key, so it has no keyed mailboxes").
 				WithHint("set a mailbox key with `flowcli update socket %s --per ARGUMENT`", o.Name)
 		}
 		return nil

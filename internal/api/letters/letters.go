@@ -66,7 +66,7 @@ func (s *Service) Tree(ctx context.Context, text string) (string, error) {
 		}
 		around := cmp.Or(messages.CallIDFrom(call.Flowparent), messages.CallIDFrom(call.Parent))
 		if around.IsZero() {
-			return "", messages.Errorf(messages.NotFound, "find", "workflow "+text, "the workflow's definition is no longer retained")
+			return "", messages.Errorf(messages.NotFound, "find", "workflow "+text, "the workflow's definition is no longer stored")
 		}
 		id = around
 	}
@@ -113,7 +113,7 @@ func (s *Service) deadLetter(ctx context.Context, op, text string) (*messages.De
 	if found := response.GetDead().GetLetters(); len(found) == 1 {
 		return found[0], nil
 	}
-	return nil, messages.Errorf(messages.NotFound, op, "dead letter "+text, "no such dead letter: it was redriven or dropped, or the call never failed").
+	return nil, messages.Errorf(messages.NotFound, op, "dead letter "+text, "no such dead letter: it was already retried or dropped, or the call never failed").
 		WithHint("list dead letters with `flowcli ls dead`")
 }
 
@@ -222,7 +222,7 @@ func (s *Service) dryRunRedrive(ctx context.Context, group messages.GroupID, com
 func (s *Service) eachLetter(ctx context.Context, op string, texts []string, ask func(context.Context, messages.GroupID, [][]byte) (*messages.Replies, error), told func(id string, reply *messages.Reply)) error {
 	const subject = "dead letters"
 	if len(texts) == 0 || len(texts) > messages.MaxDead {
-		return messages.Errorf(messages.Invalid, op, subject, "the request has %d call IDs (must be 1 to %d)", len(texts), messages.MaxDead)
+		return messages.Errorf(messages.Invalid, op, subject, "invalid number of call IDs: %d (must be 1 to %d)", len(texts), messages.MaxDead)
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()

@@ -25,9 +25,9 @@ func (s *Service) PatchDead(ctx context.Context, request *connect.Request[messag
 	m := request.Msg
 	switch {
 	case len(m.Ids) == 0 || len(m.Ids) > messages.MaxDead:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the request has %d call IDs (must be 1 to %d)", len(m.Ids), messages.MaxDead)
+		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid number of call IDs: %d (must be 1 to %d)", len(m.Ids), messages.MaxDead)
 	case len(m.Set)+len(m.Unset) == 0:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the request does not set or unset any argument")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "nothing to change: the request does not set or unset any argument")
 	}
 	if err := s.calls.Blobs.Importer(ctx).Map(m.Set).Err(); err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ func (s *Service) withoutSkipping(ctx context.Context, op string, group messages
 		reads.Go(func() error {
 			skipped, err := s.firstSkipped(readCtx, id, index)
 			if text := messages.CallIDFrom(id).String(); skipped != "" {
-				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "cannot redrive this workflow: a redrive would run part %s, which was skipped when the workflow was rerun", skipped).
+				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "cannot retry this workflow from the start: that would run part %s, which an earlier rerun skipped", skipped).
 					WithHint("flowcli workflow rerun %s", text)).Reply
 			}
 			return err

@@ -57,9 +57,9 @@ func (s *Service) SchedulerDemand(ctx context.Context, name string) (map[string]
 	i := slices.IndexFunc(pools, func(d *messages.SchedulerDemand) bool { return d.Scheduler == name })
 	switch {
 	case i < 0:
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "the demand for resources has not been measured yet").WithHint("try again in a second")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "the resource demand metrics are not available yet").WithHint("try again in a second")
 	case pools[i].Silent:
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "the demand for resources is unknown, because a partition is not responding").WithHint("run flowcli network")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "cannot compute the resource demand metrics: a partition is not responding").WithHint("run flowcli network")
 	}
 	return maps.Clone(pools[i].Demand), nil
 }
@@ -78,7 +78,7 @@ func (s *Service) latestDemand(ctx context.Context, check func(kv.View) error) (
 		report, err = s.Demand(bounded)
 	}
 	if err != nil && rpc.TimedOut(ctx, bounded) {
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "", "the leader of the meta group is not responding").WithHint("run flowcli network")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "", "the Raft leader for the network's metadata is not responding").WithHint("run flowcli network")
 	}
 	return report, err
 }

@@ -49,7 +49,7 @@ type scope struct {
 // whose calls the caller may see. The guard has already checked the permissions for named sockets.
 func (s *Service) scopeOf(ctx context.Context, op string, names []string) (*scope, error) {
 	if len(names) > messages.MaxMetricSockets {
-		return nil, messages.Errorf(messages.Invalid, op, "", "the request names too many sockets: %d (limit %d)", len(names), messages.MaxMetricSockets).
+		return nil, messages.Errorf(messages.Invalid, op, "", "too many sockets in the request: %d (limit %d)", len(names), messages.MaxMetricSockets).
 			WithHint("split it into several requests")
 	}
 	partitions, err := s.reads.Partitions(ctx)

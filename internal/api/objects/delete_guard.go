@@ -70,7 +70,7 @@ func (o *Service) refuseStranding(ctx context.Context, op string, plug *messages
 	if err != nil || stranded == 0 {
 		return err
 	}
-	return messages.Errorf(messages.Conflict, op, subjectOf(plug.Kind, plug.Name), "deleting this plug would leave %s waiting forever at the gate of socket %s", rpc.Count(stranded, "message"), socket.Name).
+	return messages.Errorf(messages.Conflict, op, subjectOf(plug.Kind, plug.Name), "cannot delete the plug: that would leave %s at socket %s waiting forever for an argument", rpc.Count(stranded, "message"), socket.Name).
 		WithHint("`flowcli ls gates` shows the missing arguments; --force turns the messages into dead letters (see `flowcli ls dead`)")
 }
 

@@ -42,7 +42,7 @@ func supportedFunctions(level uint32, module string, functions []*messages.Funct
 	supported := make([]*messages.Function, len(functions))
 	for i, f := range functions {
 		if f.Kind.Durable() || f.Kind.Method() {
-			return nil, messages.Errorf(messages.Conflict, "deploy", module+"."+f.Name, "the network is at feature level %d, but actors and durable functions need level %d", level, messages.LevelDurable).
+			return nil, messages.Errorf(messages.Conflict, "deploy", module+"."+f.Name, "upgrade required: the network is at feature level %d, but actors and durable functions need level %d", level, messages.LevelDurable).
 				WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 		}
 		if refusal := model.KnowsWebhooks(level, "deploy", module+"."+f.Name); refusal != nil && f.Webhook != nil {

@@ -27,10 +27,10 @@ func (o *Service) Evaluator(ctx context.Context) (messages.GroupID, error) {
 		}
 	}
 	if err != nil {
-		return 0, rpc.Annotate(ctx, err, "create", "the evaluator of expressions")
+		return 0, rpc.Annotate(ctx, err, "create", "the expression evaluator")
 	}
 	if sent == nil || !o.acks.wait(ctx, position, []*messages.Deliveries{sent}) { // another request may have created it a moment ago
-		return 0, messages.Errorf(messages.Unavailable, "create", "the evaluator of expressions", "the partition that stores the evaluator has not responded yet").WithHint("retry with the same key")
+		return 0, messages.Errorf(messages.Unavailable, "create", "the expression evaluator", "the expression evaluator is not ready: its partition has not responded yet").WithHint("retry with the same key")
 	}
 	o.evaluator.Store(sent.To)
 	return messages.GroupID(sent.To), nil
@@ -80,7 +80,7 @@ func checkNotEvaluator(op string, object *messages.Object) error {
 	if !messages.IsEvaluator(object.Id) {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, op, subjectOf(object.Kind, object.Name), "this object is managed by the network, which uses it to evaluate workflow expressions")
+	return messages.Errorf(messages.Invalid, op, subjectOf(object.Kind, object.Name), "this built-in object cannot be changed: the network uses it to evaluate workflow expressions")
 }
 
 // checkBuiltin rejects a built-in source while some nodes may not have it.
@@ -90,8 +90,8 @@ func (o *Service) checkBuiltin(ctx context.Context, p *messages.Processor) error
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
 		if level := model.FeatureLevel(view); level < messages.LevelExpressions {
-			return messages.Errorf(messages.Conflict, "use", p.Gitrepo, "the network is at feature level %d, but built-in functions need level %d", level, messages.LevelExpressions).
-				WithHint("the level rises once every node runs a release that has them; see `flowcli network`")
+			return messages.Errorf(messages.Conflict, "use", p.Gitrepo, "upgrade required: the network is at feature level %d, but built-in functions need level %d", level, messages.LevelExpressions).
+				WithHint("the feature level rises after all nodes are upgraded; see `flowcli network`")
 		}
 		return nil
 	})

@@ -23,7 +23,7 @@ func (o *Service) sendGrace(ctx context.Context, op string, m *messages.UpdateRe
 		return messages.Errorf(messages.Invalid, op, subject, "a grace period can only be set when disabling a node")
 	}
 	if m.Grace < 0 || m.Grace > maxGrace.Milliseconds() {
-		return messages.Errorf(messages.Invalid, op, subject, "the grace period is %d ms (must be between 1 ms and one week)", m.Grace)
+		return messages.Errorf(messages.Invalid, op, subject, "invalid grace period of %d ms (must be between 1 ms and one week)", m.Grace)
 	}
 	node, err := o.find(ctx, op, m.Kind, m.Name)
 	if err != nil || node.Status != model.Up { // it runs nothing

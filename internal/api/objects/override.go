@@ -43,7 +43,7 @@ func (o *Service) changeOverride(ctx context.Context, op string, m *messages.Upd
 		return nil, err
 	}
 	if processor.GetProcessor().GetBuiltinEcho() {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the task's processor was added with --builtin-echo, so it has no code to override")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot override the code: the processor was added with --builtin-echo, so it has no code")
 	}
 	if m.ExpectCode != nil && *m.ExpectCode != model.TextInPlace(processor, function) {
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the task's code was changed after you read it").WithHint("reload the code and try again")

@@ -15,7 +15,7 @@ import (
 // this: older nodes accept new objects with unknown fields, and all replicas must agree.
 func (o *Service) checkSupported(ctx context.Context, command proto.Message) error {
 	if messages.HasUnknown(command.ProtoReflect()) {
-		return messages.Errorf(messages.Invalid, "change", "the model", "the request has fields that this node (version %s) does not support", messages.Version).
+		return messages.Errorf(messages.Invalid, "change", "the configuration", "the request has fields that this node (version %s) does not support", messages.Version).
 			WithHint("the client is newer than the node; upgrade the nodes to the client's version")
 	}
 	needs, secrets := usesNewFields(command)
@@ -39,12 +39,12 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 			}
 		}
 		if hooks {
-			if refusal := model.KnowsWebhooks(model.FeatureLevel(view), "change", "the model"); refusal != nil {
+			if refusal := model.KnowsWebhooks(model.FeatureLevel(view), "change", "the configuration"); refusal != nil {
 				return refusal
 			}
 		}
 		if blobs {
-			if refusal := model.KnowsBlobSettings(view, "change", "the model"); refusal != nil {
+			if refusal := model.KnowsBlobSettings(view, "change", "the configuration"); refusal != nil {
 				return refusal
 			}
 		}

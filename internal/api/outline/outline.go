@@ -42,7 +42,7 @@ func (r *Run) Outline(root *tree.Part, path string) (*messages.WorkflowInfo, err
 	} else if slices.ContainsFunc(r.call.Awaits, func(e *messages.Awaited) bool { return e.Path == path }) { // in the workflow of a step
 		d.asked(path, "")
 	} else {
-		return nil, &tree.Error{Path: path, Reason: "the part does not exist, or is a map member that has not started"}
+		return nil, &tree.Error{Path: path, Reason: "the workflow part does not exist, or is a map item that has not started"}
 	}
 	if r.call.Again != "" {
 		d.line("it was run again: flowcli workflow show " + r.call.Again)

@@ -196,7 +196,7 @@ func (r *Run) AskProgress(ask func(id string) *messages.Progress) {
 // returned. It fails if the run was too large to read.
 func (r *Run) Steps(path string) (steps []*messages.PartInfo, err error) {
 	if r.CutAt > 0 {
-		return nil, messages.Errorf(messages.Invalid, "list steps of", "workflow "+r.call.Id, "the workflow's run has too many calls (limit %d)", r.CutAt).
+		return nil, messages.Errorf(messages.Invalid, "list steps of", "workflow "+r.call.Id, "the workflow has too many calls to list (limit %d)", r.CutAt).
 			WithHint("list them with: flowcli ls calls -t %s -o jsonl", r.call.Tracking)
 	}
 	for _, s := range r.all {

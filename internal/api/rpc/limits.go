@@ -19,7 +19,7 @@ const (
 // Timeout validates a timeout in milliseconds. Zero means no limit.
 func Timeout(op string, ms int64) (time.Duration, error) {
 	if ms < 0 || ms > MaxTimeout.Milliseconds() {
-		return 0, messages.Errorf(messages.Invalid, op, "", "the timeout is %d ms (must be between 0 and %d)", ms, MaxTimeout.Milliseconds())
+		return 0, messages.Errorf(messages.Invalid, op, "", "invalid timeout of %d ms (must be between 0 and %d)", ms, MaxTimeout.Milliseconds())
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }

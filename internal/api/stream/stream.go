@@ -147,9 +147,9 @@ func checkFrame(first *messages.StreamRequest, large bool) error {
 	const op, subject = "read", "frame"
 	switch {
 	case len(first.More) >= messages.MaxTogether:
-		return messages.Errorf(messages.Invalid, op, subject, "the frame has too many requests: %d (limit %d)", 1+len(first.More), messages.MaxTogether)
+		return messages.Errorf(messages.Invalid, op, subject, "too many requests in one stream frame: %d (limit %d)", 1+len(first.More), messages.MaxTogether)
 	case len(first.More) > 0 && large:
-		return messages.Errorf(messages.Invalid, op, subject, "a frame with several requests cannot exceed %d bytes", admission.Uncounted).
+		return messages.Errorf(messages.Invalid, op, subject, "the stream frame is too large: a frame with several requests cannot exceed %d bytes", admission.Uncounted).
 			WithHint("send each large request in its own frame")
 	}
 	for _, m := range first.More {

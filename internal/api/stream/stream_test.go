@@ -138,9 +138,9 @@ func TestStreamRefusesFramesThatNoClientSends(t *testing.T) {
 	nested := run(1)
 	nested.More = []*messages.StreamRequest{run(1)}
 	for name, frame := range map[string]*messages.StreamRequest{
-		"too many requests: 257": many,
-		overFrame:                {Run: run(1).Run, More: []*messages.StreamRequest{run(3 << 20)}},
-		"is nested too deeply":   {Run: run(1).Run, More: []*messages.StreamRequest{nested}},
+		"too many requests in one stream frame: 257": many,
+		overFrame:              {Run: run(1).Run, More: []*messages.StreamRequest{run(3 << 20)}},
+		"is nested too deeply": {Run: run(1).Run, More: []*messages.StreamRequest{nested}},
 	} {
 		stream := s.Tasks.Stream(s.Within())
 		if err := stream.Send(frame); err != nil {

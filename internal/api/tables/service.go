@@ -87,7 +87,7 @@ func (s *Service) Select(ctx context.Context, request *connect.Request[messages.
 	case s.running <- struct{}{}:
 		defer func() { <-s.running }()
 	case <-bounded.Done():
-		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "this node is busy with other statements (limit %d at a time)", maxConcurrent).WithHint("try again")
+		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "this node is busy with other SQL statements (limit %d at a time)", maxConcurrent).WithHint("try again")
 	}
 	answer := &answer{rows: rows}
 	err = s.engine(bounded, m.Statement, newReading(s.sources).tables(), answer)

@@ -52,7 +52,7 @@ func CheckArguments(op string, t *Socket, args *messages.Arguments) error {
 // CheckSize refuses arguments that are larger than those of any call.
 func CheckSize(op, subject string, args *messages.Arguments) error {
 	if size := args.Inline(); size > messages.MaxValue {
-		return messages.Errorf(messages.Invalid, op, subject, "data over the limit: the arguments have %d bytes (limit %d, or %d MiB)",
+		return messages.Errorf(messages.Invalid, op, subject, "the arguments are too large: %d bytes (limit %d, or %d MiB)",
 			size, messages.MaxValue, messages.MaxValue>>20).WithHint("store large data where the function can read it, and pass its location")
 	}
 	return nil
@@ -86,7 +86,7 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 			WithHint("send all arguments as data, or all as positional and named")
 	}
 	if m.ToGate && (m.Delay != 0 || m.NotBefore != 0) {
-		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a delay cannot be used when sending a single argument to a socket's gate (which collects a call's arguments)")
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a delay cannot be used when sending a call's arguments one at a time")
 	}
 	if err := t.checkAccepts(op, m.Delay, m.NotBefore); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 		return nil, err
 	}
 	if m.ToGate && len(m.Tags) > 0 {
-		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "tags cannot be used when sending a single argument to a socket's gate (which collects a call's arguments)")
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "tags cannot be used when sending a call's arguments one at a time")
 	}
 	tags, err := t.tags(op, m.Tags)
 	if err != nil {
@@ -129,11 +129,11 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 // gate waits for, its partition knows.
 func oneForGate(op string, t *Socket, args *messages.Arguments) error {
 	if len(args.Positional) != 0 || len(args.Named) != 1 {
-		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a gate accepts one named argument at a time").
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "when a call's arguments are sent separately, each request must contain exactly one named argument").
 			WithHint("send the arguments separately, or all together as data")
 	}
 	if size := args.Inline(); size > messages.MaxValue {
-		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "data over the limit: the argument has %d bytes (limit %d)", size, messages.MaxValue)
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the argument is too large: %d bytes (limit %d)", size, messages.MaxValue)
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func Batch(op string, t *Socket, m *messages.SubmitBatchRequest, key, owner stri
 // have gone ahead.
 func CheckBatch(op string, t *Socket, batch *messages.EnqueueBatch) error {
 	if size := proto.Size(batch); size > MaxBatchBytes {
-		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "data over the limit: the batch has %d bytes (limit %d, or %d KiB)",
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the batch is too large: %d bytes (limit %d, or %d KiB)",
 			size, MaxBatchBytes, MaxBatchBytes>>10).WithHint("split it into several batches, each with its own key")
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 // Tags validates the tags of a request to a network at a feature level, and returns them sorted.
 func Tags(level uint32, op, subject string, tags []string) ([]string, error) {
 	if len(tags) > 0 && level < messages.LevelTags {
-		return nil, messages.Errorf(messages.Conflict, op, subject, "the network is at feature level %d, but tags need level %d", level, messages.LevelTags).
+		return nil, messages.Errorf(messages.Conflict, op, subject, "upgrade required: the network is at feature level %d, but tags need level %d", level, messages.LevelTags).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	sorted, refusal := messages.SortedTags(op, subject, tags)

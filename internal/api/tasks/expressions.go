@@ -32,8 +32,8 @@ var errNoExpressions = messages.Errorf(messages.Invalid, opWorkflow, "", "this b
 func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow, unknown messages.KindError) (err error) {
 	start.Parts, start.OnError, err = root.Compile(func(key, text string) ([]tree.Use, error) {
 		if level := t.level.Load(); level < messages.LevelExpressions {
-			return nil, messages.Errorf(unknown, opWorkflow, root.Name, "the network is at feature level %d, but expressions need level %d", level, messages.LevelExpressions).
-				WithHint("the level rises once every node runs a release that supports expressions")
+			return nil, messages.Errorf(unknown, opWorkflow, root.Name, "upgrade required: the network is at feature level %d, but expressions need level %d", level, messages.LevelExpressions).
+				WithHint("the feature level rises once every node runs a release that supports expressions")
 		}
 		if t.Expressions == nil {
 			return nil, errNoExpressions

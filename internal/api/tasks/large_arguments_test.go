@@ -122,7 +122,7 @@ func TestLargeDataIsPublished(t *testing.T) {
 	}
 	over := apitest.LargeJSON(messages.MaxValue + 1)
 	_, err := s.Tasks.Publish(s.Within(), connect.NewRequest(&messages.PublishRequest{Queue: "everybody", Data: &over}))
-	if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "data over the limit") {
+	if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "too large: ") {
 		t.Errorf("64 MiB and a byte: %v", err)
 	}
 }
@@ -133,7 +133,7 @@ func TestDataOverTheLimitIsRefused(t *testing.T) {
 	before := len(s.Proposed)
 	text := apitest.LargeJSON(messages.MaxValue + 1)
 	_, err := s.Tasks.Run(s.Within(), connect.NewRequest(&messages.RunRequest{Socket: "sample.do_something", Data: &text}))
-	if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "data over the limit: the arguments have 67108865 bytes (limit 67108864, or 64 MiB)") {
+	if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "the arguments are too large: 67108865 bytes (limit 67108864, or 64 MiB)") {
 		t.Errorf("refused with %v", err)
 	}
 	if len(s.Proposed) != before {

@@ -141,7 +141,7 @@ func (t *Service) publishOf(ctx context.Context, m *messages.PublishRequest, key
 			return refusal
 		}
 		if size, most := args.Inline(), queue.GetQueue().MaxLengthBytes; most > 0 && int64(size) > most {
-			return messages.Errorf(messages.Invalid, opPublish, "queue "+m.Queue, "the arguments have %d bytes, but the queue's mailboxes are limited to %d bytes", size, most).
+			return messages.Errorf(messages.Invalid, opPublish, "queue "+m.Queue, "the arguments are too large for the queue: %d bytes (its mailboxes are limited to %d bytes)", size, most).
 				WithHint("store large data where the functions can read it and publish its location, or raise max_length_bytes")
 		}
 		for _, taker := range takers {

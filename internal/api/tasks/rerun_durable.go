@@ -14,10 +14,10 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	subject := "call " + m.Id
 	switch {
 	case m.From != "":
-		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun from a workflow part, because this is a durable call; choose a turn (a step in the call's journal) instead").
+		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun a durable call from a workflow path; specify a turn number (a position in the call's history) instead").
 			WithHint("pass a turn number to --from (API field: from_turn); `flowcli workflow show %s` lists the turns", m.Id)
 	case m.Data != nil:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the arguments of a durable call cannot change, because the rerun replays its journal").
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the arguments of a durable call cannot change in a rerun").
 			WithHint("submit a new call instead")
 	}
 	home := messages.CallIDFrom(old.Id).Partition()
@@ -29,7 +29,7 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	}
 	id := calls.IDText(call.Id)
 	if _, err := w.Calls.DropLetterOf(ctx, old); err != nil {
-		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as call %s, but the original call's dead letter may not have been removed: %s", id, reasonOf(err)).
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as call %s, but the original call may still be listed as a dead letter: %s", id, reasonOf(err)).
 			WithHint("retry with the same key, or find the dead letter with `flowcli ls dead` and drop it")
 	}
 	return &messages.SubmitResponse{Id: id, State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}, nil

@@ -29,7 +29,7 @@ func (w *Workflows) checkInnerRerun(ctx context.Context, op, subject string, old
 	if !isStep {
 		return nil
 	}
-	return messages.Errorf(messages.Conflict, op, subject, "this workflow is nested in workflow %s, and rerunning it alone would not continue the outer workflow", call.Id).
+	return messages.Errorf(messages.Conflict, op, subject, "cannot rerun this workflow on its own: it is nested in workflow %s", call.Id).
 		WithHint("flowcli workflow rerun %s runs the rest of both workflows; to rerun only this one, choose a starting part with --from (API field: from)", call.Id)
 }
 

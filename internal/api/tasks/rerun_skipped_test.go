@@ -224,7 +224,7 @@ func TestAValueThatNoPartWouldGetIsRefused(t *testing.T) {
 	s.must(err)
 	for from, taken := range map[string]bool{"root": false, "1": false, "2": false, "2.0": true, "3": true} {
 		_, err := s.steers.Rerun(t.Context(), connect.NewRequest(&messages.RerunRequest{Id: first, From: from, Data: apitest.Data(`7`)}))
-		if (err == nil) != taken || err != nil && !strings.Contains(err.Error(), "the new input would be ignored") {
+		if (err == nil) != taken || err != nil && !strings.Contains(err.Error(), "the input would be ignored") {
 			t.Errorf("from %s: %v", from, err)
 		}
 	}

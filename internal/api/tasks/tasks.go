@@ -282,7 +282,7 @@ func (t *Service) toSocket(ctx context.Context, op, name string, send func(*targ
 		err = send(now)
 	}
 	if now.ID == to.ID || errors.Is(err, messages.NotFound) {
-		return messages.Errorf(messages.Unavailable, op, "socket "+name, "the socket's configuration has not reached its partition yet").
+		return messages.Errorf(messages.Unavailable, op, "socket "+name, "the socket is not ready: its configuration has not reached its partition yet").
 			WithHint("the socket was just added or is being deleted; try again")
 	}
 	return err
@@ -311,7 +311,7 @@ func stillFullError(err error, d time.Duration) error {
 		return err
 	}
 	last := *full
-	last.Reason = fmt.Sprintf("no capacity became available within %v: %s", d.Round(10*time.Millisecond), full.Reason)
+	last.Reason = fmt.Sprintf("timed out after %v waiting for capacity: %s", d.Round(10*time.Millisecond), full.Reason)
 	last.RetryAfter = 0
 	return last.WithHint("retry later, or use a longer --timeout")
 }

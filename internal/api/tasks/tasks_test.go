@@ -116,7 +116,7 @@ func TestCapacityWaitTimesOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	told := func(err error) bool {
-		return apitest.IsKind(err, messages.Exhausted) && strings.Contains(err.Error(), "no capacity became available within ") && strings.Contains(err.Error(), "full") && !strings.Contains(err.Error(), "--wait-for-room")
+		return apitest.IsKind(err, messages.Exhausted) && strings.Contains(err.Error(), " waiting for capacity: ") && strings.Contains(err.Error(), "full") && !strings.Contains(err.Error(), "--wait-for-room")
 	}
 	if _, err := s.Run(m()); !told(err) {
 		t.Errorf("run: %v", err)
@@ -219,11 +219,11 @@ func TestBatchIsOneUnit(t *testing.T) {
 		t.Errorf("the same again: %v, %v", again, err)
 	}
 	for name, bad := range map[string][]string{
-		"1 to 4096":             nil,
-		"call 1":                {"1", "nan"},
-		"wrong arguments":       {"1", `{"nothing":1}`},
-		"the batch has":         {`"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`},
-		"1 to 4096 calls, got ": make([]string, messages.MaxBatch+1),
+		"1 to 4096":              nil,
+		"call 1":                 {"1", "nan"},
+		"wrong arguments":        {"1", `{"nothing":1}`},
+		"the batch is too large": {`"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`, `"` + strings.Repeat("x", 200<<10) + `"`},
+		"1 to 4096 calls, got ":  make([]string, messages.MaxBatch+1),
 	} {
 		_, err := s.Tasks.SubmitBatch(s.Within(), connect.NewRequest(&messages.SubmitBatchRequest{Socket: "sample.do_something", Data: bad}))
 		if !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), name) {

@@ -87,7 +87,7 @@ func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 		return nil, err
 	}
 	if m.Socket != "" || len(m.Positional)+len(m.Named) > 0 || m.ToGate {
-		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "a request that contains a workflow cannot also name a socket or pass arguments").
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "invalid request: a workflow cannot be combined with a socket or with arguments").
 			WithHint("pass the workflow's input as data")
 	}
 	if m.Delay != 0 || m.NotBefore != 0 {
@@ -270,8 +270,8 @@ func (t *Service) moment(ctx context.Context, unknown messages.KindError) (pinne
 	case err != nil:
 		return 0, rpc.Annotate(ctx, err, opWorkflow, "")
 	case level < messages.LevelWorkflows:
-		return 0, messages.Errorf(unknown, opWorkflow, "", "the network is at feature level %d, but workflows need level %d", level, messages.LevelWorkflows).
-			WithHint("the level rises once every node runs a release that supports workflows")
+		return 0, messages.Errorf(unknown, opWorkflow, "", "upgrade required: the network is at feature level %d, but workflows need level %d", level, messages.LevelWorkflows).
+			WithHint("the feature level rises once every node runs a release that supports workflows")
 	case level < messages.LevelPins:
 		return 0, nil
 	}

@@ -67,7 +67,7 @@ func (w *Workflows) checkEvaluate(m *messages.EvaluateRequest) (key string, err 
 	case w.Expressions == nil:
 		return "", errNoExpressions
 	case !slices.Contains([]string{"value", "if", "over", "filter", "template"}, key):
-		return "", messages.Errorf(messages.Invalid, opEvaluate, "", "the expression's key must be \"value\", \"if\", \"over\", \"filter\" or \"template\", not %.40q", key)
+		return "", messages.Errorf(messages.Invalid, opEvaluate, "", "invalid expression type: must be \"value\", \"if\", \"over\", \"filter\" or \"template\", not %.40q", key)
 	case len(m.Expression) > tree.MaxTemplate:
 		return "", messages.Errorf(messages.Invalid, opEvaluate, "", "the expression or template is too long: %d bytes (limit %d)", len(m.Expression), tree.MaxTemplate)
 	case key == "if":

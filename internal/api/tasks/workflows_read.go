@@ -51,11 +51,11 @@ func checkList(name string, given []byte) error {
 	given = messages.ExportBlobs(given, messages.CallID{})
 	var elements []json.RawMessage
 	if json.Unmarshal(given, &elements) != nil || elements == nil {
-		return messages.Errorf(messages.Invalid, opWorkflow, name, "the workflow starts with a map, but its input %.60s is not a list", given).
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "the workflow starts with a map step, but its input %.60s is not a list", given).
 			WithHint(`write the list as JSON: ["a.csv", "b.csv"]`)
 	}
 	if len(elements) > workflow.MaxMembers {
-		return messages.Errorf(messages.Invalid, opWorkflow, name, "the workflow starts with a map over too many elements: %d (limit %d)", len(elements), workflow.MaxMembers)
+		return messages.Errorf(messages.Invalid, opWorkflow, name, "the input list of the workflow's map step has too many elements: %d (limit %d)", len(elements), workflow.MaxMembers)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	if call.Kind.Durable() {
-		return nil, messages.Errorf(messages.Invalid, op, m.Id, "this is a durable call of %s, which has a journal instead of a workflow definition", call.Socket).WithHint("use Journals/Get")
+		return nil, messages.Errorf(messages.Invalid, op, m.Id, "no workflow definition exists: this is a durable call of %s", call.Socket).WithHint("to read the call's history, use Journals/Get")
 	}
 	if !call.IsWorkflow {
 		return nil, messages.Errorf(messages.Invalid, op, m.Id, "this is a call of %s, not a workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
@@ -133,7 +133,7 @@ func (w *Workflows) treeOf(ctx context.Context, op string, call *messages.CallIn
 		return root, nil
 	}
 	if call.Flowparent != "" {
-		return nil, messages.Errorf(messages.Invalid, op, call.Id, "this call has no workflow definition: it runs one item of a map in its parent workflow").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
+		return nil, messages.Errorf(messages.Invalid, op, call.Id, "this call has no workflow definition: it is a single item of a map step in another workflow").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
 	}
 	if failed, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: call.Parent, Arguments: true})); err == nil {
 		if root := documentOf(failed.Msg); root != nil && root.OnError != nil {

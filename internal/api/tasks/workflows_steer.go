@@ -193,7 +193,7 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	warning, err := w.Calls.DropLetterOf(bounded, old)
 	if err != nil {
 		// A retry with the same key finds the rerun and reaches this point again.
-		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as workflow %s, but the original workflow's dead letter may not have been removed: %s", calls.IDText(c.Id), reasonOf(err)).
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as workflow %s, but the original workflow may still be listed as a dead letter: %s", calls.IDText(c.Id), reasonOf(err)).
 			WithHint("retry with the same key, or find the dead letter with `flowcli ls dead` and drop it")
 	}
 	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
@@ -212,7 +212,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 	case old.Finished == 0:
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the workflow is still running").WithHint("cancel it first with `flowcli workflow cancel`")
 	case old.Step.GetLoop().GetPassed() && m.From == "":
-		return nil, messages.Errorf(messages.Invalid, op, subject, "round %d of the loop cannot be rerun, because a later round has replaced it", old.Step.Loop.Round).
+		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun round %d of the loop: the loop has already moved on to a later round", old.Step.Loop.Round).
 			WithHint("`flowcli rerun %s` resumes the loop where it failed", calls.IDText(old.Step.Loop.Call))
 	case old.State == messages.CallState_FINISHED && m.From == "":
 		return nil, messages.Errorf(messages.Invalid, op, subject, "the workflow finished successfully, so nothing is left to run").WithHint("choose a starting part with --from (API field: from); --from root reruns everything")
@@ -242,7 +242,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 	}
 	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !tree.UsesInput(start.Parts, at[0].Part) &&
 		(!start.Parts[0].KeepInput || !gets(start.Parts, 0, at[0].Part)) { // there it would become the variable input
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the new input would be ignored, because the workflow definition sets all arguments of %s", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
+		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun with new input: the workflow definition sets all arguments of %s, so the input would be ignored", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
 			WithHint("to change the arguments, submit a new definition, or call the function that returned this workflow again")
 	}
 	if m.Data == nil {

@@ -17,7 +17,7 @@ import (
 // waitLimit is how long a request waits for the function of a webhook that has wait set.
 const waitLimit = 25 * time.Second
 
-const unavailable = "the network cannot take the request now; send it again later"
+const unavailable = "the network cannot accept the request now; send it again later"
 
 // respond writes the response for a stored call.
 func (s *Service) respond(w http.ResponseWriter, r *http.Request, h *hook, call *messages.SubmitResponse) {

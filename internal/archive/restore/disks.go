@@ -44,7 +44,7 @@ func openDisks(dirs []string, scratch string, stores Stores, logger *slog.Logger
 	seen := map[messages.NodeID]string{}
 	for i, dir := range dirs {
 		if self, err := identity.Read(dir); err == nil && seen[self.Node] != "" {
-			return all, messages.Errorf(messages.Invalid, "recover", dir, "the directory belongs to the same node as %s", seen[self.Node]).WithHint("specify each node's directory only once")
+			return all, messages.Errorf(messages.Invalid, "recover", dir, "duplicate data directory: it belongs to the same node as %s", seen[self.Node]).WithHint("specify each node's directory only once")
 		}
 		d, err := openDisk(dir, filepath.Join(scratch, fmt.Sprint("logs-", i)), i > 0, stores, logger)
 		if d != nil {
@@ -76,7 +76,7 @@ func openDisk(dir, scratch string, lock bool, stores Stores, logger *slog.Logger
 	}
 	kind, err := copyLogs(filepath.Join(dir, "groups"), filepath.Join(scratch, "groups"))
 	if err != nil {
-		return d, fmt.Errorf("copy the logs of %s: %w", dir, err)
+		return d, fmt.Errorf("cannot copy the logs of %s: %w", dir, err)
 	}
 	logs := stores.Logs
 	switch {

@@ -25,7 +25,7 @@ type group struct {
 // install creates the replica from a state whose first chunk was already read.
 func (g *group) install(store *raftstore.Store, file *archive.Reader, first archive.Record) (err error) {
 	if g.replica != nil {
-		return fmt.Errorf("read backup: the file has two snapshots of %s: %w", g.id.Name(), archive.ErrDamaged)
+		return fmt.Errorf("cannot read backup: the file has two snapshots of %s: %w", g.id.Name(), archive.ErrDamaged)
 	}
 	g.machine = machineOf(g.id)
 	state := &stateReader{file: file, group: g.id, piece: first}
@@ -63,7 +63,7 @@ func (s *stateReader) Read(b []byte) (int, error) {
 		}
 		s.piece, s.err = s.file.Next()
 		if s.err == nil && (s.piece.Group != s.group || s.piece.Entry != nil) || errors.Is(s.err, io.EOF) {
-			s.err = fmt.Errorf("read backup: the state of %s is incomplete: %w", s.group.Name(), archive.ErrDamaged)
+			s.err = fmt.Errorf("cannot read backup: the state of %s is incomplete: %w", s.group.Name(), archive.ErrDamaged)
 		}
 		if s.err != nil {
 			s.piece = archive.Record{}

@@ -27,11 +27,11 @@ type Lost struct {
 func checkWithout(without []messages.GroupID, partitions int) error {
 	for _, id := range without {
 		if id == messages.Meta {
-			return messages.Errorf(messages.Invalid, "recover", "--without-partition 0", "group 0 cannot be omitted, because it is the meta group, which stores the network's configuration").
-				WithHint("if no copy of the meta group is left, restore a backup")
+			return messages.Errorf(messages.Invalid, "recover", "--without-partition 0", "cannot recover without group 0: it stores the network's configuration").
+				WithHint("if no copy of group 0 is left, restore a backup")
 		}
 		if int(id) > partitions {
-			return messages.Errorf(messages.Invalid, "recover", fmt.Sprint("--without-partition ", id), "the network has only partitions 1 to %d", partitions)
+			return messages.Errorf(messages.Invalid, "recover", fmt.Sprint("--without-partition ", id), "no such partition: the network has only partitions 1 to %d", partitions)
 		}
 	}
 	return nil
@@ -114,8 +114,8 @@ func (b *workspace) checkNoneUnknown() (err error) {
 		err = errors.Join(err, g.View(func(view kv.View) error {
 			for id := messages.GroupID(len(b.groups)); id <= messages.MaxPartitions; id++ {
 				if outbox.Last(view, id)+outbox.AppliedFrom(view, id) > 0 {
-					return messages.Errorf(messages.Conflict, "recover", g.id.Name(), "the copy of the meta group is too old: it does not include partition %d, which has already exchanged messages with the partition being recovered", id).
-						WithHint("add a directory with a newer copy of the meta group with --with, or restore a backup")
+					return messages.Errorf(messages.Conflict, "recover", g.id.Name(), "the surviving copy of the network's configuration is too old: it does not include partition %d", id).
+						WithHint("use --with to add a data directory that has a newer copy, or restore a backup")
 				}
 			}
 			return nil

@@ -164,7 +164,7 @@ func (d disks) rebuild(dir string, self identity.Identity, o Survivors) (r Recov
 	for _, id := range b.emptied {
 		lost, err := b.writeOff(id)
 		if err != nil {
-			return r, fmt.Errorf("recover without %s: %w", id.Name(), err)
+			return r, fmt.Errorf("cannot recover without %s: %w", id.Name(), err)
 		}
 		if _, found, err := d.best(id); err == nil {
 			lost.Node = found.Node
@@ -236,7 +236,7 @@ func (d disks) load(b *workspace) (all []Found, err error) {
 func (b *workspace) addPartitions(meta kv.View) error {
 	_, partitions, ok := model.Network(meta)
 	if !ok {
-		return messages.Errorf(messages.NotFound, "recover", "", "the directory does not contain a network yet")
+		return messages.Errorf(messages.NotFound, "recover", "", "nothing to recover: the directory does not contain a network yet")
 	}
 	for id := range messages.GroupID(partitions) {
 		b.groups = append(b.groups, &group{id: id + 1})
@@ -331,7 +331,7 @@ func (d disks) best(id messages.GroupID) (best *raftstore.Offline, f Found, err 
 		if id != messages.Meta {
 			hint += fmt.Sprintf("; if no copy is left, restore a backup, or give up the partition's data with --without-partition %d", id)
 		}
-		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "no directory has a replica of the group: %v", why).WithHint("%s", hint)
+		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "none of the data directories has a replica of this Raft group: %v", why).WithHint("%s", hint)
 	}
 	f.Voters = len(voters)
 	for _, disk := range d {

@@ -254,7 +254,7 @@ func (b *workspace) read(file *archive.Reader) error {
 		g := b.groups[r.Group]
 		if r.Entry != nil {
 			if held += len(r.Entry.Data); held > maxHeld {
-				return fmt.Errorf("read backup: the log entries exceed %d bytes: %w", maxHeld, archive.ErrDamaged)
+				return fmt.Errorf("cannot read backup: the log entries exceed %d bytes: %w", maxHeld, archive.ErrDamaged)
 			}
 			g.entries = append(g.entries, *r.Entry)
 			continue
@@ -272,7 +272,7 @@ const maxHeld = 1 << 30
 func (b *workspace) complete() error {
 	for _, g := range b.groups {
 		if g.replica == nil {
-			return fmt.Errorf("read backup: the state of %s is missing: %w", g.id.Name(), archive.ErrDamaged)
+			return fmt.Errorf("cannot read backup: the state of %s is missing: %w", g.id.Name(), archive.ErrDamaged)
 		}
 	}
 	return nil

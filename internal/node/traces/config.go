@@ -112,16 +112,16 @@ func loadTLS() (*tls.Config, error) {
 	if name := variable("CERTIFICATE"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, fmt.Errorf("read the OTLP certificate: %w", err)
+			return nil, fmt.Errorf("cannot read the OTLP certificate: %w", err)
 		}
 		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("read the OTLP certificate: %s contains no PEM certificate", name)
+			return nil, fmt.Errorf("cannot read the OTLP certificate: %s contains no PEM certificate", name)
 		}
 	}
 	if name := variable("CLIENT_CERTIFICATE"); name != "" {
 		pair, err := tls.LoadX509KeyPair(name, variable("CLIENT_KEY"))
 		if err != nil {
-			return nil, fmt.Errorf("read the OTLP client certificate: %w", err)
+			return nil, fmt.Errorf("cannot read the OTLP client certificate: %w", err)
 		}
 		c.Certificates = []tls.Certificate{pair}
 	}

@@ -96,7 +96,7 @@ func (ctx *Context) tellSources(k *socket.Socket, sources []Source, full bool) {
 func (ctx *Context) sendThrottle(to messages.GroupID, m *messages.Throttle) {
 	command, err := messages.NewCommand(m)
 	if err != nil {
-		Fail("encode backpressure signal of socket %s: %v", m.Target, err)
+		Fail("cannot encode backpressure signal of socket %s: %v", m.Target, err)
 	}
 	outbox.Put(ctx.Tx, to, command)
 }

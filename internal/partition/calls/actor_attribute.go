@@ -23,7 +23,7 @@ func addAttribute(ctx *apply.Context, id keyed.ID, subject string, c *messages.S
 	const op = "edit actor"
 	var current, added map[string]json.RawMessage
 	if json.Unmarshal(c.State, &added) != nil || len(added) != 1 {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "a request that adds to an actor's state must contain exactly one attribute")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid request: exactly one attribute can be added to an actor's state at a time")
 	}
 	state := actor.Load(ctx.Tx, id)
 	replaced, _, _ := strings.Cut(state.Tag, additionMark)

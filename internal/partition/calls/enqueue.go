@@ -91,11 +91,11 @@ func ReadID(ctx *apply.Context, b []byte, count int) (messages.CallID, *messages
 	id := messages.CallIDFrom(b)
 	switch {
 	case id.IsZero():
-		return id, messages.Errorf(messages.Invalid, OpRun, fmt.Sprintf("%x", b), "not the id of a call")
+		return id, messages.Errorf(messages.Invalid, OpRun, fmt.Sprintf("%x", b), "not a valid call ID")
 	case id.Partition() != ctx.Group:
 		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "the ID belongs to partition %d, not to partition %d", id.Partition(), ctx.Group)
 	case id.Index()+count > 1<<16:
-		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "the batch needs %d consecutive IDs, but too few IDs remain after this ID", count)
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "invalid first ID for the batch: it leaves no room for %d consecutive IDs", count)
 	}
 	return id, nil
 }

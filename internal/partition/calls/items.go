@@ -82,7 +82,7 @@ func checkAppend(rec *call.Record, c *messages.AppendItems, last uint64) *messag
 	case rec.Kind.Method() || rec.Kind.Durable():
 		return invalid("methods and durable functions cannot have items or checkpoints")
 	case c.Number != last+1:
-		return invalid("got command %d of the attempt, want %d", c.Number, last+1)
+		return invalid("items or checkpoints arrived out of order: got message %d, want %d", c.Number, last+1)
 	case len(c.Items) > messages.MaxAppendItems || size > messages.MaxInline:
 		return invalid("%d items with %d bytes exceed the limit of %d items and %d bytes", len(c.Items), size, messages.MaxAppendItems, messages.MaxInline)
 	case len(c.Checkpoint) > messages.MaxState:

@@ -145,7 +145,7 @@ func TestCallForAnUnknownSocketIsRefused(t *testing.T) {
 	elsewhere := EnqueueOf("A", "a")
 	elsewhere.Id = messages.NewCallID("a", Partition+1, 0).Bytes()
 	w.Refuse(messages.Invalid, "belongs to partition 4", elsewhere)
-	w.Refuse(messages.Invalid, "not the id", &messages.Enqueue{Socket: "A"})
+	w.Refuse(messages.Invalid, "not a valid call ID", &messages.Enqueue{Socket: "A"})
 	large := EnqueueOf("A", "a")
 	large.Arguments = JSONArgs(`"` + strings.Repeat("x", messages.MaxInline) + `"`)
 	w.Refuse(messages.Invalid, "are the most", large)
@@ -324,7 +324,7 @@ func TestBatchIsAcceptedWholeOrNotAtAll(t *testing.T) {
 	w.Refuse(messages.Invalid, "the batch has 3 calls, and its mailbox holds 2 at the most", three)
 	w.Refuse(messages.Invalid, "must have 1 to", &messages.EnqueueBatch{First: ID("b").Bytes(), Socket: "B"})
 	w.Refuse(messages.Invalid, "must have 1 to", &messages.EnqueueBatch{First: ID("b").Bytes(), Socket: "B", Arguments: make([]*messages.Arguments, messages.MaxBatch+1)})
-	w.Refuse(messages.Invalid, "too few IDs remain", &messages.EnqueueBatch{First: ID("b").At(1<<16 - 2).Bytes(), Socket: "B", Arguments: three.Arguments})
+	w.Refuse(messages.Invalid, "leaves no room", &messages.EnqueueBatch{First: ID("b").At(1<<16 - 2).Bytes(), Socket: "B", Arguments: three.Arguments})
 	three.Socket = "A"
 	w.Do(three)
 	wantArgumentsOf(w, w.Grant("n1/1", "0", 3), 0)

@@ -96,15 +96,15 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 	case stateindex.Of(old.State) == stateindex.Open:
 		return messages.Errorf(messages.Conflict, opRerun, subject, "the call is still running").WithHint("stop it with `flowcli workflow cancel`")
 	case h.Dropping:
-		return messages.Errorf(messages.Gone, opRerun, subject, "the journal is no longer stored")
+		return messages.Errorf(messages.Gone, opRerun, subject, "the call's journal (recorded history) is no longer stored")
 	case h.Open > 0:
-		return messages.Errorf(messages.Conflict, opRerun, subject, "cannot rerun yet: %d of the call's children have not ended", h.Open).WithHint("wait for them, or cancel them")
+		return messages.Errorf(messages.Conflict, opRerun, subject, "cannot rerun yet: %d of the call's children are still in progress", h.Open).WithHint("wait for them, or cancel them")
 	case k.Stage != socket.Open:
 		return messages.Errorf(messages.NotFound, opRerun, subject, "socket %s no longer exists", old.Name)
 	case k.Config.Kind != old.Kind:
 		return messages.Errorf(messages.Conflict, opRerun, subject, "the function of socket %s is no longer durable", old.Name)
 	case m.FromTurn > max(h.Turns, 1):
-		return messages.Errorf(messages.Invalid, opRerun, subject, "turn %d does not exist: the call has %d turns", m.FromTurn, h.Turns)
+		return messages.Errorf(messages.Invalid, opRerun, subject, "turn %d does not exist: the call's history has %d turns (entries)", m.FromTurn, h.Turns)
 	case m.FromTurn != 0:
 		return nil
 	case old.State == messages.CallState_FINISHED:
@@ -119,12 +119,12 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 func reserve(ctx *apply.Context, size uint64, subject string) *messages.Error {
 	switch {
 	case size > maxRerunBytes:
-		return messages.Errorf(messages.Invalid, opRerun, subject, "the journal is too large to copy: %d MiB (limit %d MiB)", size>>20, maxRerunBytes>>20).
+		return messages.Errorf(messages.Invalid, opRerun, subject, "cannot rerun: the call's journal (recorded history) is too large to copy: %d MiB (limit %d MiB)", size>>20, maxRerunBytes>>20).
 			WithHint("submit a new call instead")
 	case ctx.Copied > 0 && ctx.Copied+size > messages.MaxJournalBytes:
-		refusal := messages.Errorf(messages.Exhausted, opRerun, subject, "the request reruns too many durable calls: their journals exceed %d MiB in total", messages.MaxJournalBytes>>20)
+		refusal := messages.Errorf(messages.Exhausted, opRerun, subject, "too many durable calls to rerun in one request: their histories exceed %d MiB in total", messages.MaxJournalBytes>>20)
 		refusal.RetryAfter = apply.FullRetry
-		return refusal.WithHint("redrive the remaining dead letters again")
+		return refusal.WithHint("retry the remaining dead letters in another request")
 	}
 	ctx.Copied += size
 	return nil
@@ -186,7 +186,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	for _, t := range s.turns[s.cut-1:] {
 		if slices.ContainsFunc(t.Requests, submits) {
 			return messages.Errorf(messages.Conflict, opRerun, subject,
-				"the function submitted calls in turn %d, after its failure or cancellation, and may have undone earlier work", t.Number).WithHint(fromHint)
+				"cannot choose where to rerun from: the function may have undone earlier work, because it submitted calls after its failure or cancellation (in turn %d)", t.Number).WithHint(fromHint)
 		}
 	}
 	// If the failed request was the last and the only one of its turn, repeat that whole turn. A

@@ -149,11 +149,11 @@ func await(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.
 	subject := "socket " + k.Config.Name
 	inputs := gate.Inputs(k.Config)
 	if len(inputs) == 0 {
-		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "the socket has no gate because no plugs are connected to its arguments").
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "cannot send a single argument: no plugs are connected to the socket's arguments, so it has no gate to collect them").
 			WithHint("send all arguments with --data")
 	}
 	if len(e.Arguments.GetNamed()) != 1 || len(e.Arguments.GetPositional()) != 0 {
-		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "a gate accepts only one named argument per message")
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "when a call's arguments are sent separately, each message must contain exactly one named argument")
 	}
 	named := e.Arguments.Named[0]
 	in, ok := gate.ForName(inputs, named.Name)
@@ -208,7 +208,7 @@ func CheckInput(op string, k *socket.Socket, in gate.Input) *messages.Error {
 	if held < gate.Limit(k.Config) {
 		return nil
 	}
-	refusal := messages.Errorf(messages.Exhausted, op, "socket "+k.Config.Name, "the gate is full: input %s has reached its limit of waiting values (%d)", in.Shown(), held)
+	refusal := messages.Errorf(messages.Exhausted, op, "socket "+k.Config.Name, "the gate is full: too many values for input %s are waiting for the function's other arguments (limit %d)", in.Shown(), held)
 	refusal.RetryAfter = apply.FullRetry
 	return refusal.WithHint("send values to the gate's other inputs first")
 }

@@ -23,7 +23,7 @@ const (
 // each applies an operation to each dead letter and reports a separate result for each.
 func each(ctx *apply.Context, op string, ids [][]byte, do func(id messages.CallID) (*messages.Reply, *messages.Error)) (*messages.Reply, *messages.Error) {
 	if len(ids) == 0 || len(ids) > messages.MaxDead {
-		return nil, messages.Errorf(messages.Invalid, op, "dead letters", "the request has %d dead letters, but must have 1 to %d", len(ids), messages.MaxDead)
+		return nil, messages.Errorf(messages.Invalid, op, "dead letters", "invalid number of dead letters in the request: %d (must be 1 to %d)", len(ids), messages.MaxDead)
 	}
 	all := new(messages.Replies)
 	for _, b := range ids {
@@ -37,7 +37,7 @@ func each(ctx *apply.Context, op string, ids [][]byte, do func(id messages.CallI
 }
 
 func noLetter(op string, id messages.CallID) *messages.Error {
-	return messages.Errorf(messages.NotFound, op, "dead letter "+id.String(), "no such dead letter: it was redriven or dropped, or the call never failed").
+	return messages.Errorf(messages.NotFound, op, "dead letter "+id.String(), "no such dead letter: it was already retried or dropped, or the call never failed").
 		WithHint("`flowcli ls dead` lists the dead letters")
 }
 
@@ -69,7 +69,7 @@ func Edit(ctx *apply.Context, c *messages.EditDead) (*messages.Reply, *messages.
 		arguments = messages.Only(c.Value)
 	} else {
 		if c.Arguments == nil {
-			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "the dead letter is a call, so the edit must supply arguments instead of a single value")
+			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "missing arguments: this dead letter is a function call, so it needs arguments instead of a single value")
 		}
 		with = call.EncodeArguments(c.Arguments)
 	}

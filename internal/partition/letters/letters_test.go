@@ -65,13 +65,13 @@ func TestRejectedRedriveKeepsTheLetter(t *testing.T) {
 		t.Errorf("its socket is gone: %v", r)
 	}
 	w.Letter("a")
-	w.Refuse(messages.Invalid, "must have 1 to", &messages.RedriveDead{})
+	w.Refuse(messages.Invalid, "must be 1 to", &messages.RedriveDead{})
 }
 
 func TestRedriveUsesEditedArguments(t *testing.T) {
 	w := NewWorld(t)
 	failing(w, "a")
-	w.Refuse(messages.Invalid, "must supply arguments", &messages.EditDead{Id: ID("a").Bytes(), Value: []byte("1")})
+	w.Refuse(messages.Invalid, "missing arguments", &messages.EditDead{Id: ID("a").Bytes(), Value: []byte("1")})
 	w.Refuse(messages.NotFound, "no such dead letter", &messages.EditDead{Id: ID("b").Bytes(), Arguments: JSONArgs("1")})
 	w.Do(&messages.EditDead{Id: ID("a").Bytes(), Arguments: JSONArgs("[17]")})
 	if l := w.Letter("a"); !l.Edited || string(l.Call.Arguments.Positional[0]) != "[17]" {

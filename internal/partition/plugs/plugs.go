@@ -76,7 +76,7 @@ func errorValue(rec *call.Record) []byte {
 		Call      string `json:"call"`
 	}{rec.Error.GetType(), rec.Error.GetMessage(), rec.Error.GetTraceback(), rec.ID().String()})
 	if err != nil {
-		apply.Fail("encode the error of call %s: %v", rec.ID(), err)
+		apply.Fail("cannot encode the error of call %s: %v", rec.ID(), err)
 	}
 	return bytes.TrimRight(b.Bytes(), "\n")
 }

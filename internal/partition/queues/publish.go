@@ -120,7 +120,7 @@ func resultOf(copies []*messages.Copy) []byte {
 	}
 	text, err := json.Marshal(all)
 	if err != nil {
-		apply.Fail("encode the result of a publish: %v", err)
+		apply.Fail("cannot encode the result of a publish: %v", err)
 	}
 	return text
 }

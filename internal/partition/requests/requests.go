@@ -56,7 +56,7 @@ func startWorkflow(ctx *apply.Context, m *messages.SendCall, encoded []byte) {
 	}
 	start := new(messages.StartWorkflow)
 	if err := proto.Unmarshal(encoded, start); err != nil {
-		apply.Fail("decode a workflow that was checked: %v", err)
+		apply.Fail("cannot decode a workflow that was checked: %v", err)
 	}
 	m.Call.Socket, m.Call.Arguments = messages.WorkflowSocket, nil
 	if refusal := workflows.StartChild(ctx, m.Call, start, m.Step); refusal != nil {

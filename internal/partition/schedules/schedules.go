@@ -75,9 +75,9 @@ func Fire(ctx *apply.Context, c *messages.FireSchedule) (*messages.Reply, *messa
 	case c.Begins > 0 && ctx.Partition.Level >= messages.LevelRewound:
 		return begin(ctx, k, state, c.Begins), nil
 	case (c.Nominal <= state.Since || c.Nominal <= state.Last && leap == nil) && !(c.Nominal == state.Last && plant.On(plant.TickTwice)):
-		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule already fired at %s, so the tick for %s is outdated", apply.TimeText(max(state.Last, state.Since)), apply.TimeText(c.Nominal))
+		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule already fired at %s, so the trigger for %s is outdated", apply.TimeText(max(state.Last, state.Since)), apply.TimeText(c.Nominal))
 	case c.Nominal > ctx.Now:
-		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the tick at %s is not due yet", apply.TimeText(c.Nominal))
+		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the call scheduled for %s is not due yet", apply.TimeText(c.Nominal))
 	case size > messages.MaxInline:
 		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the arguments are too large: %d bytes (limit %d)", size, messages.MaxInline)
 	}

@@ -64,7 +64,7 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 func readSession(op, text string) (messages.SessionID, *messages.Error) {
 	session, err := messages.ParseSession(text)
 	if err != nil || session.String() != text || len(text) > slot.MaxName || session.Boot == math.MaxUint64 {
-		return session, messages.Errorf(messages.Invalid, op, text, "invalid session: want NODE/BOOT")
+		return session, messages.Errorf(messages.Invalid, op, text, "invalid session ID: want NODE/BOOT")
 	}
 	return session, nil
 }

@@ -14,7 +14,7 @@ import (
 func Mail(ctx *apply.Context, to messages.GroupID, m proto.Message) {
 	command, err := messages.NewCommand(m)
 	if err != nil {
-		apply.Fail("encode a message to partition %d: %v", to, err)
+		apply.Fail("cannot encode a message to partition %d: %v", to, err)
 	}
 	seq, refs := outbox.Put(ctx.Tx, to, command), ReferencesIn(m)
 	for _, r := range refs {

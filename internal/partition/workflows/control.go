@@ -97,7 +97,7 @@ func findEvent(all []workflow.Waiting, m *messages.Answer, op, subject string) (
 	case len(paths) == 1:
 		return w, nil
 	case len(paths) > 1:
-		return w, messages.Errorf(messages.Conflict, op, subject, "the event is ambiguous: %d parts are waiting for event %s: %s", len(paths), m.Event, abbreviate(paths)).WithHint("choose one with --path (path in the API)")
+		return w, messages.Errorf(messages.Conflict, op, subject, "the event is ambiguous: %d workflow parts are waiting for event %s: %s", len(paths), m.Event, abbreviate(paths)).WithHint("choose one with --path (path in the API)")
 	case len(others) > 0:
 		return w, messages.Errorf(messages.Conflict, op, subject, "it does not wait for %s now, but for %s", m.Event, abbreviate(others))
 	}

@@ -228,7 +228,7 @@ function checkDurable(name, f, tasks) {
   for (const { type, callee } of nodes) {
     const called = type === 'CallExpression' && (callee.name ?? (callee.object?.name === 'exports' && nameOf(callee.property)));
     if (tasks.has(called) && !local.has(called))
-      throw mistake(callee, `${name} is durable, and calls ${called} directly, so every replay would run it again; write await call("PROCESSOR.${called}", …), or do not export a pure helper`);
+      throw mistake(callee, `${name} is durable, and calls ${called} directly, so every replay would run it again; write await call("PROCESSOR.${called}", …), or stop exporting it if it has no side effects`);
   }
 }
 
@@ -256,7 +256,7 @@ function checkActor(actor, members) {
 function* methods(actor, { at, value }, defined, comments, tasks) {
   const { has, settings: shared } = readComment(commentOf(at, comments));
   if (!has('actor')) return;
-  if (shared.some(({ name }) => name === 'name')) throw mistake(at, 'an actor has the name of its export; to keep its state after a rename, write export { NewName as OldName }');
+  if (shared.some(({ name }) => name === 'name')) throw mistake(at, 'the name of an actor cannot be set, because it comes from the export; to keep its state after a rename, write export { NewName as OldName }');
   const members = [...membersOf(value, defined)];
   checkActor(actor, members);
   for (const member of members) {
@@ -284,7 +284,7 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
  */
 function webhookOf(name, at, all) {
   const { verify = '', secret = '', wait = 'false', methods = '' } = Object.fromEntries(all.map((setting) => [setting.name, setting.value]));
-  if (wait !== 'true' && wait !== 'false') throw mistake(at, `the setting wait of the webhook ${name} must be true or false`);
+  if (wait !== 'true' && wait !== 'false') throw mistake(at, `the setting "wait" of the webhook ${name} must be true or false`);
   const list = (/** @type {string} */ items) => items.split(/[, ]+/).filter(Boolean);
   return {
     webhook: { verify, secrets: list(secret), wait: wait === 'true', methods: list(methods.toUpperCase()) },

@@ -58,7 +58,7 @@ class Stream {
 
 /** Stores a checkpoint of the running call. @param {Runner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
 function checkpoint(runner, origin, value) {
-  if (origin.scope) throw new TypeError('a method or durable function cannot set a checkpoint');
+  if (origin.scope) throw new TypeError('an actor method or durable function cannot set a checkpoint');
   if (runner.log.seq !== origin.seq) throw new Error('the call has already ended');
   const text = encodeStored(value, 'checkpoint');
   if (origin.stream) return origin.stream.checkpoint(text);

@@ -294,7 +294,7 @@ class Runner {
 
   /** Returns the response for a function that returned a workflow. @param {object} document */
   workflow(document) {
-    if (this.current.scope) throw new BadResult('a method or durable function cannot return a workflow; submit it with call()');
+    if (this.current.scope) throw new BadResult('an actor method or durable function cannot return a workflow; submit it with call()');
     return this.answer(pipe.TREE, encode(document, 'the workflow', this.hello.max_result, this.blobs.outgoing(false)), []);
   }
 

@@ -98,7 +98,7 @@ class Stateful {
     const { call: id, target } = runner.requests;
     const attempt = Number(target.attempt);
     try {
-      if ((turn.version ?? VERSION) !== VERSION) throw new Stall('mismatch', `the journal was written with version ${turn.version} of the replay rules, but this node uses version ${VERSION}`);
+      if ((turn.version ?? VERSION) !== VERSION) throw new Stall('mismatch', `cannot replay the call: its history uses version ${turn.version} of the replay rules, but this node uses version ${VERSION}`);
       const instance = this.find(call, turn, this.instances.take(id), attempt);
       if (!instance) return runner.answer(pipe.MISS, '1', []);
       const { coroutine } = instance;

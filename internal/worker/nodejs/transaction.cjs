@@ -32,7 +32,7 @@ function requestJSON({ args, tree, ...options }, members) {
 
 /** Throws when a plain method awaits a call. @returns {never} */
 function cannotWait() {
-  throw new TypeError('a call is sent after its method commits, so the method cannot await or return it; omit the await, or add @durable to the method');
+  throw new TypeError('an actor method cannot await or return a call, because the call is sent only after the method has finished; omit the await, or add @durable to the method');
 }
 
 /** @type {any} */
@@ -68,7 +68,7 @@ class Transaction {
     if (typeof this.actor.prototype[method] !== 'function' || method.startsWith('_')) throw new TypeError(`${this.actor.name} has no public method ${method}`);
     const { every, after = every } = checkOptions(when ?? {}, ['after', 'every']);
     if (after === undefined) throw new TypeError('remind() needs { after }, { every }, or null to cancel the reminder');
-    if (every !== undefined && !delay(every)) throw new RangeError('every must be at least a millisecond');
+    if (every !== undefined && !delay(every)) throw new RangeError('the option "every" must be at least a millisecond');
     this.reminders.set(method, { method, after: delay(after), every: delay(every ?? 0) });
   }
 
@@ -79,8 +79,8 @@ class Transaction {
   }
 
   checkChange() {
-    if (this.closed) throw new Error('the method has already ended; await the code that makes this change');
-    if (this.constructing) throw new BadResult("an actor's constructor runs on every activation, so it cannot submit calls, set reminders or delete state; do that in a method");
+    if (this.closed) throw new Error('cannot change the actor: the method has already ended; await the code that makes this change');
+    if (this.constructing) throw new BadResult("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method");
   }
 
   /** Returns the members of the changes frame that concern the actor. @param {string} state empty if unchanged */

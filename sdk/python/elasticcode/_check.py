@@ -62,13 +62,13 @@ def _split_list(part: dict[str, Any]) -> tuple[dict[str, Any], Any]:
 
 def _wrong(part: Mapping[str, Any], path: str) -> str:
     if "on_error" in part and path:
-        return "on_error is allowed only on the root; use or_else on other parts"
+        return "on_error is allowed only on the root of the workflow; use or_else on other parts"
     if "data" in part and path:
         return "data (with_input in Python) is allowed only on the root; use args on a step and over on a map"
     if "spread" in part and "run" not in part:
         return "spread is allowed only on a step"
     if part.get("errors", "stop") not in ("", "stop", "finish", "collect"):
-        return f"errors must be stop, finish or collect, not {_shown(part['errors'])}"
+        return f'invalid value for "errors": must be stop, finish or collect, not {_shown(part["errors"])}'
     if not _within(part.get("concurrency", 0), 0, _MAX_CONCURRENCY):
         return f"invalid concurrency {_shown(part['concurrency'])}: must be between 1 and {_MAX_CONCURRENCY}"
     if "segment" in part and not _within(part.get("size", 0), 1, 1 << 62):
@@ -76,7 +76,7 @@ def _wrong(part: Mapping[str, Any], path: str) -> str:
     if "event" in part and not (isinstance(part["event"], str) and part["event"]):
         return "an event name must be set"
     if part.get("gives", "input") not in ("", "input", "answer", "both"):
-        return f"gives must be input, answer or both, not {_shown(part['gives'])}"
+        return f'invalid value for "gives": must be input, answer or both, not {_shown(part["gives"])}'
     if not _within(part.get("retries", 0), 0, _MAX_RETRIES):
         return f"retries is too large: {_shown(part['retries'])} (limit {_MAX_RETRIES})"
     for kind in part.get("no_retry", ()):
@@ -96,11 +96,11 @@ def _wrong_time(name: str, value: Any) -> str:
 def _wrong_step(part: Mapping[str, Any], functions: Functions, comes_in: bool) -> str:
     socket, takes_input = part["run"], part.get("input", True) and not part.get("only")
     if not socket:
-        return "the step does not name a socket"
+        return "the step does not specify which socket to call"
     if socket not in functions:
         return f"socket {socket} not found; available: {', '.join(sorted(functions))}"
     if part.get("spread") and not takes_input:
-        return "spread cannot be used on a step that ignores its input"
+        return "the option spread cannot be used on a step that ignores its input"
     if part.get("spread") and comes_in:  # the number of arguments is not known yet
         return ""
     return misfit(functions[socket], socket, [None] * (comes_in and takes_input) + list(part.get("args", ())), part.get("named", {}))

@@ -18,15 +18,15 @@ if TYPE_CHECKING:
 R = TypeVar("R")
 
 _OPTIONS = {"priority": "priority", "delay": "delay", "notBefore": "not_before"}  # names in the API, and in a request
-_METHODS_CANNOT_WAIT = "the call is sent only after this method has returned; use submit(…) without waiting, or make the method @durable and await it"
+_METHODS_CANNOT_WAIT = (
+    "an actor method cannot wait for a call, because the call is sent only after this method has returned; use submit(…) without waiting, or make the method @durable and await it"
+)
 
 
 def submit(transaction: Transaction, request: Mapping[str, Any], data: str | None) -> Child[Any]:
     """Adds a call or workflow, given as the fields of a RunRequest, to a transaction."""
     if "key" in request:
-        raise Refused(
-            "an actor method or durable function cannot choose a key for a call; each submit() already creates exactly one call, and this_call().key is stable in that call"
-        )
+        raise Refused("an actor method or durable function cannot choose a key for a call; no idempotency key is needed, because each submit() creates exactly one call")
     if request.get("tags"):
         raise Refused("tags cannot be set on calls submitted from an actor method or durable function; find these calls by their tracking ID")
     if "tracking" in request:
@@ -137,7 +137,7 @@ class Child(Result[R]):
 
     @property
     def _group(self) -> NoReturn:  # type: ignore[override]
-        self._refuse("this operation", "a Result supports await, done() and cancel() there")
+        self._refuse("this operation", "a Result supports only await, done() and cancel() in a durable function")
 
     def __hash__(self) -> int:
         """Returns a hash that is the same in every replay."""

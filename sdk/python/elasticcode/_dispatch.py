@@ -185,7 +185,7 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
 
 
 def _held_back(lane: Lane, key: str) -> FlowError:
-    message = f"the call was not sent, because earlier calls of this thread to {lane.socket or 'workflows'} are not durable yet: {lane.error or 'timed out'}"
+    message = f"the call was not sent, because this thread's earlier calls to {lane.socket or 'workflows'} are not durable yet: {lane.error or 'timed out'}"
     if isinstance(lane.error, Full):
         return Full(message)
     error = Unreachable(message)

@@ -218,7 +218,7 @@ class Scheduler:
             if not (child.awaited and mailbox):
                 break
             if child.parent is mailbox[0]:
-                self._fail(call, {"type": "deadlock", "message": f"{call.socket} needs the actor {call.key[1]}, which is held by a call that awaits it"})
+                self._fail(call, {"type": "deadlock", "message": f"{call.socket} needs the actor {call.key[1]}, which is busy with a call that is waiting for this one"})
                 return
         mailbox.append(call)
         if len(mailbox) == 1:

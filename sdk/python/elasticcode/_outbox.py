@@ -160,7 +160,7 @@ class Outbox:
         try:
             results = outcome if isinstance(outcome, FlowError) else _results(request, outcome, len(items))
         except (LookupError, TypeError, ValueError, AttributeError):
-            results = Unreachable("the response to a request with calls is malformed")
+            results = Unreachable("the node sent a malformed response to the submitted calls")
             for _, group in items:
                 group.uncertain = True
         if isinstance(results, Unsupported):

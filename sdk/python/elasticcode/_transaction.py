@@ -121,7 +121,7 @@ class Transaction:
         if self.ended:
             raise Rejected("the actor's method has already returned, so this change can no longer be saved")
         if self.constructing:
-            raise Rejected("an actor's constructor runs on every activation, so it cannot submit calls, set reminders or delete state; do that in a method")
+            raise Rejected("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method")
 
     def actor_changes(self, state: bytes | None) -> list[str]:
         """Returns the members of the changes frame that concern the actor."""

@@ -129,7 +129,7 @@ class Waits:
                     else:
                         self._store(group, result["calls"], listeners)
         except (LookupError, TypeError, ValueError, AttributeError):
-            errors = dict.fromkeys(groups, Unreachable("the response to a wait for calls is malformed"))
+            errors = dict.fromkeys(groups, Unreachable("the node sent a malformed response to a request for results"))
         notify(listeners)
         for group, error in errors.items():
             self._handle_error(loop, network, group, error)

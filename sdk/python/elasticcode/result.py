@@ -475,9 +475,7 @@ class Result(Generic[R]):
 def _forbid_in_durable() -> None:
     running = _scope.current.get()
     if running is not None and running.durable:
-        raise Refused(
-            "a durable function can only use the Results of its own submit() calls; to use any other Result, move the code that uses it into a task, then submit and await that task"
-        )
+        raise Refused("a durable function can only use the Results of its own submit() calls; use other Results in a separate task")
 
 
 def _find(network: _client.Network, key: str, socket: Any) -> str:

@@ -226,7 +226,7 @@ class Socket(Sockets, Generic[P, R]):
         """
         _children.forbid_blocking()
         if errors not in ("stop", "collect") or concurrency < 1:
-            raise Refused('errors= must be "stop" or "collect", and concurrency= must be at least 1')
+            raise Refused('invalid options: errors= must be "stop" or "collect", and concurrency= must be at least 1')
         due: queue.SimpleQueue[Result[Any]] = queue.SimpleQueue()
         in_order: deque[Result[Any]] = deque()
         rest, quarter = elements_of(over, frames=1), max(1, concurrency // 4)

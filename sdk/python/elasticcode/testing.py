@@ -426,9 +426,9 @@ def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:
         module, _, function = name.rpartition(".")
         beside = [other.rpartition(".")[2] for other in found if other.rpartition(".")[0] == module]
         if name not in found and (whole := [other for other in found if other.endswith("." + name)]):
-            warnings.warn(f"the stand-in {name} replaces no function; did you mean {whole[0]}?", stacklevel=5)
+            warnings.warn(f"the mock {name} does not match any function; did you mean {whole[0]}?", stacklevel=5)
         elif name not in found and (near := difflib.get_close_matches(function, beside, 1, 0.7)) and module:
-            warnings.warn(f"the stand-in {name} replaces no function; did you mean {module}.{near[0]}?", stacklevel=5)
+            warnings.warn(f"the mock {name} does not match any function; did you mean {module}.{near[0]}?", stacklevel=5)
 
 
 class _Given(NamedTuple):
@@ -476,7 +476,7 @@ def _by_socket(given: _Functions | Iterable[_Functions]) -> dict[str, Callable[.
         return found
     if inspect.isfunction(given):
         return {_task_name(given) or f"{given.__module__}.{given.__qualname__}": given}
-    raise Refused(f"testing.local takes an imported module, a function, a dict of names and functions, or a list of these, not {given!r}")
+    raise Refused(f"testing.local expects an imported module, a function, a dict of names and functions, or a list of these, not {given!r}")
 
 
 def _time(value: float | str) -> str:

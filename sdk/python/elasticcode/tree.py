@@ -264,9 +264,7 @@ class Wait(Tree[Any]):
     def __await__(self) -> Generator[Any, None, Any]:
         running, fields = _scope.current.get(), self.document
         if running is None or not running.durable:
-            raise TypeError(
-                "only a @durable function can await sleep() and event() directly; elsewhere, they create a workflow that has not been sent, so add .submit() before you await it"
-            )
+            raise TypeError("only a @durable function can await sleep() and event() directly; in other code, call .submit() on them and await the result")
         execution = cast("Execution", running)
         line = execution.loop.line() or self._line
         if "sleep" in fields:

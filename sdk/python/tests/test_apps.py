@@ -196,7 +196,7 @@ class Apps(Deployment):
         self.assertEqual(found, {"sockets": ["try.send"], "warnings": ["dry.a.tasks.g is not served: deploy durable functions and actors with --module"]})
         self.assertNotIn("try.", self.flowcli("ls", "processors") + self.flowcli("ls", "queues"))
         self.assertIn("KeyError: 'NAME'", self.flowcli(*dry_run, fails=True))
-        self.assertIn("needs a Python app", self.flowcli("spawn", "-g", ".", "--dry-run", fails=True))
+        self.assertIn("works only with a Python app", self.flowcli("spawn", "-g", ".", "--dry-run", fails=True))
 
     def test_only_installers_get_a_build_secret(self):
         # The backend runs during the install, and needs no package index.

@@ -154,7 +154,7 @@ class Local(unittest.TestCase):
         self.assertRaisesRegex(Refused, "withdraw waits for the event approved", deposit.get)
         withdrawal.answer("approved")
         self.assertEqual(deposit.get(), 7)
-        self.assertEqual(self.ada.circle.submit().exception().message.split(" needs ")[1], "the actor ada, which is held by a call that awaits it")
+        self.assertEqual(self.ada.circle.submit().exception().message.split(" needs ")[1], "the actor ada, which is busy with a call that is waiting for this one")
 
     def test_threads_share_an_actor(self):
         with ThreadPoolExecutor(4) as pool:

@@ -405,7 +405,7 @@ class Node(unittest.TestCase):
         until_two_wait(sent)
         self.assertRegex(sent.tree(), f"1.1.1 +waits for an answer: flowcli workflow answer {sent.id} approved --path 1.1.1")
         self.assertEqual((sent.logs("0"), sent.logs("1.0")), ("", "[1.0.0] pen\n"))
-        self.assertRaisesRegex(ValueError, "2 parts are waiting for event approved", sent.answer, "approved")
+        self.assertRaisesRegex(ValueError, "2 workflow parts are waiting for event approved", sent.answer, "approved")
         sent.refuse("approved", "no", path="1.1.1")
         self.assertEqual(sent.exception(60).message, "no")
         again = sent.rerun()

@@ -239,7 +239,7 @@ class Enqueue(WithFakeNode):
         self.node.capacity["f"] = 0
         f.submit(1)
         for enqueue in self.both(f.options(enqueue_timeout=0.05)):
-            self.assertRaisesRegex((Full, Unreachable), "earlier calls of this thread to f", enqueue, 2)
+            self.assertRaisesRegex((Full, Unreachable), "this thread's earlier calls to f", enqueue, 2)
         self.assertEqual(self.node.bodies("Submit"), [])
         self.node.capacity.clear()
         asyncio.run(f.aenqueue(3))

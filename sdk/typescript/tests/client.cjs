@@ -187,6 +187,6 @@ test('mistakes name their cause', async () => {
   await assert.rejects(socket.options({ delay: 'soon' }).enqueue(), /"soon" is not a valid duration/);
   await assert.rejects(socket.enqueue(sdk.file(join(home, 'missing'))), /argument 1 cannot be sent: ENOENT/);
   await assert.rejects(socket.enqueue(sdk.file(home)), /use directory\(\)/);
-  await assert.rejects(sdk.connect().upload('data.csv'), /upload\(\) takes a Buffer/);
+  await assert.rejects(sdk.connect().upload('data.csv'), /upload\(\) expects a Buffer/);
   await assert.rejects(socket.enqueue(), /no node is running on this machine/);
 });

@@ -30,12 +30,12 @@ func Select(ctx context.Context, statement string, all []*tables.Table, to table
 	}()
 	db, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(ctx, maxMemory), ":memory:")
 	if err != nil {
-		return fmt.Errorf("open SQL engine: %w", err)
+		return fmt.Errorf("cannot open SQL engine: %w", err)
 	}
 	defer db.Close()
 	run := &run{ctx: ctx, tables: all, collates: strings.Contains(strings.ToLower(statement), "collate")}
 	if err := run.prepare(db); err != nil {
-		return fmt.Errorf("configure SQL engine: %w", err)
+		return fmt.Errorf("cannot configure SQL engine: %w", err)
 	}
 	err = run.statement(db, statement, to)
 	if run.failed != nil {

@@ -128,7 +128,7 @@ func (b *Block) inRow(seq uint64) (id messages.CallID, content []byte, arguments
 	id, content, encoded := b.textInRow(seq)
 	arguments, err := messages.ReadArguments(encoded)
 	if err != nil {
-		codec.Fail("decode arguments in row %d: %v", b.last, err)
+		codec.Fail("cannot decode arguments in row %d: %v", b.last, err)
 	}
 	return id, content, arguments
 }

@@ -38,7 +38,7 @@ func (p *Processor) Replaced(tx kv.Tx, by *messages.ConfigureProcessor) {
 	}
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(kept)
 	if err != nil {
-		codec.Fail("encode the earlier code of processor %s: %v", p.ID, err)
+		codec.Fail("cannot encode the earlier code of processor %s: %v", p.ID, err)
 	}
 	tx.Set(append([]byte(former), p.ID...), b)
 }
@@ -80,7 +80,7 @@ func formerOf(view kv.View, id string) *messages.FormerCodes {
 	kept := new(messages.FormerCodes)
 	if value, ok := view.Get(append([]byte(former), id...)); ok {
 		if err := proto.Unmarshal(value, kept); err != nil {
-			codec.Fail("decode the earlier code of processor %s: %v", id, err)
+			codec.Fail("cannot decode the earlier code of processor %s: %v", id, err)
 		}
 	}
 	return kept

@@ -71,7 +71,7 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if p.Config, ok = recent.Of(id, value); !ok {
 			p.Config = new(messages.ConfigureProcessor)
 			if err := proto.Unmarshal(value, p.Config); err != nil {
-				codec.Fail("decode the configuration of processor %s: %v", id, err)
+				codec.Fail("cannot decode the configuration of processor %s: %v", id, err)
 			}
 			recent.Add(id, bytes.Clone(value), p.Config)
 		}
@@ -121,7 +121,7 @@ func (p *Processor) SaveState(tx kv.Tx) {
 func (p *Processor) SaveConfig(tx kv.Tx) {
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(p.Config)
 	if err != nil {
-		codec.Fail("encode the configuration of processor %s: %v", p.ID, err)
+		codec.Fail("cannot encode the configuration of processor %s: %v", p.ID, err)
 	}
 	tx.Set(append([]byte(configs), p.ID...), b)
 }

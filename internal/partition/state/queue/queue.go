@@ -61,7 +61,7 @@ func bindingKey(id, socket string) []byte {
 func Bind(tx kv.Tx, id string, b *messages.Binding) {
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(b)
 	if err != nil {
-		codec.Fail("encode the binding of socket %s to queue %s: %v", b.Socket, id, err)
+		codec.Fail("cannot encode the binding of socket %s to queue %s: %v", b.Socket, id, err)
 	}
 	tx.Set(bindingKey(id, b.Socket), value)
 }
@@ -75,7 +75,7 @@ func Bindings(view kv.View, id string) (all []*messages.Binding) {
 	for k, value := range view.Scan(first, kv.PrefixEnd(first)) {
 		b := new(messages.Binding)
 		if err := proto.Unmarshal(value, b); err != nil {
-			codec.Fail("decode the binding at %q: %v", k, err)
+			codec.Fail("cannot decode the binding at %q: %v", k, err)
 		}
 		all = append(all, b)
 	}

@@ -27,7 +27,7 @@ func Load(view kv.View, socket uint32) *messages.ScheduleState {
 	state := new(messages.ScheduleState)
 	if value, ok := view.Get(key(socket)); ok {
 		if err := proto.Unmarshal(value, state); err != nil {
-			codec.Fail("decode the schedule of socket number %d: %v", socket, err)
+			codec.Fail("cannot decode the schedule of socket number %d: %v", socket, err)
 		}
 	}
 	return state
@@ -37,7 +37,7 @@ func Load(view kv.View, socket uint32) *messages.ScheduleState {
 func Save(tx kv.Tx, socket uint32, state *messages.ScheduleState) {
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(state)
 	if err != nil {
-		codec.Fail("encode the schedule of socket number %d: %v", socket, err)
+		codec.Fail("cannot encode the schedule of socket number %d: %v", socket, err)
 	}
 	tx.Set(key(socket), value)
 }

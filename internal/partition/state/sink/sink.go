@@ -143,7 +143,7 @@ func progressKey(socket uint32, sink string) []byte {
 func SaveProgress(tx kv.Tx, socket uint32, p *messages.SinkProgress) {
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(p)
 	if err != nil {
-		codec.Fail("encode the progress of sink %s: %v", p.Sink, err)
+		codec.Fail("cannot encode the progress of sink %s: %v", p.Sink, err)
 	}
 	tx.Set(progressKey(socket, p.Sink), value)
 }
@@ -183,7 +183,7 @@ func Sockets(view kv.View, sink string) (numbers []uint32) {
 func decode(value []byte) *messages.SinkProgress {
 	p := new(messages.SinkProgress)
 	if err := proto.Unmarshal(value, p); err != nil {
-		codec.Fail("decode the progress of a sink: %v", err)
+		codec.Fail("cannot decode the progress of a sink: %v", err)
 	}
 	return p
 }

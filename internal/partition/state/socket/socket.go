@@ -209,7 +209,7 @@ func Load(view kv.View, id string, recent *Configs) (*Socket, bool) {
 	if s.Config, ok = recent.Of(id, r.Rest); !ok {
 		s.Config = new(messages.ConfigureSocket)
 		if err := proto.Unmarshal(r.Rest, s.Config); err != nil {
-			codec.Fail("decode the configuration of socket %s: %v", id, err)
+			codec.Fail("cannot decode the configuration of socket %s: %v", id, err)
 		}
 		recent.Add(id, bytes.Clone(r.Rest), s.Config)
 	}
@@ -309,7 +309,7 @@ func (s *Socket) SaveConfig(tx kv.Tx) {
 	b := append(binary.BigEndian.AppendUint32(nil, s.Number), byte(s.Stage))
 	b, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(b, s.Config)
 	if err != nil {
-		codec.Fail("encode the configuration of socket %s: %v", s.ID, err)
+		codec.Fail("cannot encode the configuration of socket %s: %v", s.ID, err)
 	}
 	tx.Set(append([]byte(configs), s.ID...), b)
 	tx.Set(numbered(numbers, s.Number), []byte(s.ID))

@@ -39,7 +39,7 @@ class CallEnvironment:
         self.traced: dict[bytes, bytes] = {}
         self.others: dict[bytes, bytes] = {}
         if not isinstance(self.copy, dict):
-            raise TypeError("os.environ has an unsupported implementation")
+            raise TypeError("cannot track environment variables: os.environ has an unsupported implementation")
         widths = (36, 36, self.TEXT.size, self.TEXT.size)
         self.memory = bytearray().join(name + b"=" + bytes(width + 1) for name, width in zip(NAMES, widths))
         self.start = {name: self.memory.index(name + b"=") for name in NAMES}
