@@ -111,7 +111,7 @@ func (s *System) Ask(node messages.NodeID, name string, m proto.Message, timeout
 	}
 	m, ok := answer.(proto.Message)
 	if !ok {
-		return nil, messages.Errorf(messages.Invalid, "ask actor", name, "unexpected response of type %T", answer)
+		return nil, messages.Errorf(messages.Invalid, "ask actor", name, "internal error: unexpected response of type %T", answer)
 	}
 	return m, nil
 }

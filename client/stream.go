@@ -104,7 +104,7 @@ func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
 	if s.closed {
 		s.mu.Unlock()
 		<-s.places
-		return 0, messages.Errorf(messages.Invalid, "send on", "stream", "stream is closed for sending")
+		return 0, messages.Errorf(messages.Invalid, "send on", "stream", "cannot submit more calls after CloseSend")
 	}
 	s.tag++
 	tag := s.tag

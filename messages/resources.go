@@ -62,7 +62,7 @@ func CheckResources[A Amount](op, subject string, resources map[string]A) *Error
 				WithHint("use up to 32 lowercase letters, digits and underscores, starting with a letter, such as gpu")
 		case name == "cpu" || name == "cpus" || name == "memory":
 			return Errorf(Invalid, op, subject, "the resource name %s is reserved", name).
-				WithHint("use --memory, a node's --cpus or a processor's --call-cpus instead")
+				WithHint("for memory, use --memory; for CPUs, use --cpus on a node or --call-cpus on a processor")
 		case amount > MaxUnits:
 			return Errorf(Invalid, op, subject, "too many units of resource %s: %v (limit %d)", name, resources[name], MaxUnits)
 		case !(amount >= 1.0/WholeUnit):

@@ -46,7 +46,7 @@ const identitySize = 16
 func Open(c Config, p Parts) (*Store, error) {
 	c = c.withDefaults()
 	if c.Dir == "" || c.Node == "" || p.KV == nil || p.Logs == nil || p.Now == nil {
-		return nil, errors.New("cannot open store: directory, node, key-value store, logs and clock are required")
+		return nil, errors.New("internal error: cannot open store: directory, node, key-value store, logs and clock are required")
 	}
 	if p.Logger == nil {
 		p.Logger = slog.New(slog.DiscardHandler)

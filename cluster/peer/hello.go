@@ -94,7 +94,7 @@ func readHello(r io.Reader) (h hello, err error) {
 		return h, err
 	}
 	if string(head[:4]) != magic {
-		return h, fmt.Errorf("cannot read handshake: missing prefix %q", magic)
+		return h, fmt.Errorf("cannot read handshake: the other side is not using Flow's node-to-node protocol (missing prefix %q)", magic)
 	}
 	if head[4] != version {
 		return h, errVersion(head[4])

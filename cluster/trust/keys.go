@@ -189,7 +189,7 @@ func (k *Keys) Seal(purpose string, value []byte) ([]byte, error) {
 	}
 	k.mu.Unlock()
 	if key == nil {
-		return nil, errors.New("no encryption key is available")
+		return nil, errors.New("this node has no key for encrypting secrets")
 	}
 	mac := hmac.New(sha256.New, key)
 	fmt.Fprintf(mac, "nonce %d %s", len(purpose), purpose)
@@ -204,7 +204,7 @@ var ErrNoKey = errors.New("cannot decrypt the value: its encryption key is missi
 // Open decrypts a value that was encrypted for the given purpose.
 func (k *Keys) Open(purpose string, sealed []byte) ([]byte, error) {
 	if len(sealed) < keyIDBytes+nonceBytes {
-		return nil, errors.New("the encrypted value has an invalid format")
+		return nil, errors.New("corrupt data: the encrypted value has an invalid format")
 	}
 	id := KeyID(sealed)
 	k.mu.Lock()

@@ -8,7 +8,7 @@ var plugFields = []field{
 	{path: "plug.queue", long: "queue", short: "q", usage: "queue that the plug belongs to (default the target socket's queue)"},
 	{path: "plug.argument", long: "argument", usage: "argument of the target function that receives the forwarded values (default the first argument)"},
 	{path: "plug.type", long: "type", form: asChoice, choices: messages.PlugTypes, initial: messages.ResultPlug,
-		usage: "what the plug forwards: RESULT forwards results, ERROR forwards the errors of calls that failed permanently, and ITEM forwards each item that a generator yields (default " + messages.ResultPlug + ")"},
+		usage: "what to forward: RESULT for return values, ERROR for permanent failures, or ITEM for values that a generator yields (default " + messages.ResultPlug + ")"},
 	{path: "plug.description", long: "description", usage: "free-form description"},
 }
 

@@ -10,8 +10,8 @@ func retentionFields(spec, parent string) []field {
 		return "the " + parent + "'s setting"
 	}
 	return []field{
-		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long to retain finished and cancelled calls, in seconds or with a unit; 0 uses " + otherwise("7 days")},
-		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "for each socket, keep up to NUMBER finished calls and up to NUMBER cancelled calls; 0 uses " + otherwise("1,000,000")},
+		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long to retain successful and cancelled calls, in seconds or with a unit; 0 uses " + otherwise("7 days")},
+		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "for each socket, keep up to NUMBER successful calls and up to NUMBER cancelled calls; 0 uses " + otherwise("1,000,000")},
 		{path: spec + ".dead_age", long: "dead-age", form: asSeconds, usage: "how long to retain failed and expired calls, in seconds or with a unit; 0 uses " + otherwise("30 days")},
 		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "for each socket, keep up to NUMBER failed calls and up to NUMBER expired calls; 0 uses " + otherwise("100,000")},
 	}

@@ -84,7 +84,7 @@ func (c *change) replaceFounder(node string) {
 func (c *change) openPartition(op string, partition messages.GroupID) *messages.Error {
 	o := network(c)
 	if uint32(partition) != o.GetNetwork().Partitions+1 {
-		return messages.Errorf(messages.Conflict, op, partition.Name(), "cannot open this partition yet: partitions must be opened in order (the last open partition is %d)", o.GetNetwork().Partitions)
+		return messages.Errorf(messages.Conflict, op, partition.Name(), "cannot start using this partition: new partitions go into use in order, and the last one in use is %d", o.GetNetwork().Partitions)
 	}
 	o.GetNetwork().Partitions++
 	c.save(o)

@@ -42,7 +42,7 @@ func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	o.GetSink().States = s.States
 	if s.WithBlobs && FeatureLevel(c) >= messages.LevelBlobs {
 		if !storesFiles(s.To) {
-			return messages.Errorf(messages.Invalid, op, o.Name, "only directory and S3 sinks can copy blobs").WithHint("omit --with-blobs; the sink then receives handles")
+			return messages.Errorf(messages.Invalid, op, o.Name, "only directory and S3 sinks can copy blobs").WithHint("omit --with-blobs; the sink then exports a reference to each blob instead of its contents")
 		}
 		o.GetSink().WithBlobs = true
 	}

@@ -40,7 +40,7 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 	}
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {
-		return nil, fmt.Errorf("cannot encode the app's manifest: %w", err)
+		return nil, fmt.Errorf("internal error: cannot encode the app's manifest: %w", err)
 	}
 	sum := sha256.Sum256(encoded)
 	m.Digest = hex.EncodeToString(sum[:12])
@@ -75,7 +75,7 @@ func checkManifest(m *messages.Manifest) error {
 // have produced.
 func checkReportedManifest(m *messages.Manifest) error {
 	if len(m.Warnings) > maxWarnings || len(m.Digest) > messages.MaxName || slices.ContainsFunc(m.Warnings, func(w string) bool { return utf8.RuneCountInString(w) > maxWarning }) {
-		return errors.New("the app's task list (manifest) has too many warnings, or one of its fields is too long")
+		return errors.New("internal error: a worker node reported a task list with too many warnings or an oversized field")
 	}
 	return checkManifest(&messages.Manifest{Functions: m.Functions, Sockets: m.Sockets})
 }

@@ -25,7 +25,7 @@ type shell struct{ source *Source }
 func (shell) functions(_ context.Context, p *messages.Processor, m module, commit string, text []byte) ([]*messages.Function, error) {
 	if m.programs != nil {
 		if len(p.GetOverrides()) > 0 {
-			return nil, messages.Errorf(messages.Invalid, "read code", "function "+p.GetOverrides()[0].GetFunction(), "an executable cannot be overridden with source code").
+			return nil, messages.Errorf(messages.Invalid, "read code", "function "+p.GetOverrides()[0].GetFunction(), "this function is an executable file, so its code cannot be overridden").
 				WithHint("commit the change to the repository, and restart the processor")
 		}
 		var functions []*messages.Function

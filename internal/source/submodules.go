@@ -122,7 +122,7 @@ func (a address) relative(text string) (string, error) {
 		return "", err
 	}
 	if sub.stored != "" {
-		return "", messages.Errorf(messages.Denied, "read repository", sub.shown, "a stored repository cannot be a submodule")
+		return "", messages.Errorf(messages.Denied, "read repository", sub.shown, "a repository that Flow stores (cluster:NAME) cannot be a submodule; use a git URL")
 	}
 	if sub.path != "" && a.path == "" {
 		return "", messages.Errorf(messages.Denied, "read repository", sub.shown, "a remote repository cannot have a local path as a submodule")

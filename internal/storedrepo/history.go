@@ -21,7 +21,7 @@ func History(ctx context.Context, read Reader, name, known string) ([]*messages.
 		}
 		for _, c := range page.Commits {
 			if Hash(c) != c.Hash {
-				return nil, messages.Errorf(messages.Invalid, "read repository", messages.StoredPrefix+name, "commit %.40s does not match its hash", c.Hash)
+				return nil, messages.Errorf(messages.Invalid, "read repository", messages.StoredPrefix+name, "corrupt data: commit %.40s does not match its hash", c.Hash)
 			}
 			all, from = append(all, c), c.Parent
 		}

@@ -153,7 +153,7 @@ func (f function) multipart(body io.Reader, boundary string) (*messages.Argument
 		_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
 		switch parts++; {
 		case parts > spread.MaxArguments || len(name)+len(disposition["filename"]) > sniffSize:
-			return fmt.Errorf("the form has more than %d parts, or a part's field name and file name together exceed %d bytes", spread.MaxArguments, sniffSize)
+			return fmt.Errorf("the form has more than %d parts, or a name is too long (limit %d bytes for field name plus file name)", spread.MaxArguments, sniffSize)
 		case name == "":
 			return nil
 		case part.FileName() != "":

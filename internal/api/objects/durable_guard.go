@@ -198,7 +198,7 @@ func (o *Service) refuseLoss(ctx context.Context, name string, functions []*mess
 		return err
 	}
 	if len(retired) > 0 {
-		return messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "cannot update yet: the new code removes the function %s, which may be needed by %s still running on an earlier version", retired[0].Name, rpc.Count(calls, "call")).
+		return messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "cannot update yet: the new code removes the function %s, but %s running on an earlier version may still need it", retired[0].Name, rpc.Count(calls, "call")).
 			WithHint("keep the function and its socket until those calls complete, or use --force")
 	}
 	return o.refuseStateLoss(ctx, op, processor, functions)

@@ -22,7 +22,7 @@ func (o *Service) updateTask(ctx context.Context, op string, m *messages.UpdateR
 	subject := subjectOf(m.Kind, m.Name)
 	for _, field := range m.Fields {
 		if field != taskCode && field != "task.mixin" {
-			return nil, messages.Errorf(messages.Invalid, op, subject, "%s cannot be set: it is read from the repository", field).
+			return nil, messages.Errorf(messages.Invalid, op, subject, "%s cannot be set: its value comes from the function's source code", field).
 				WithHint("settable fields: %s, task.mixin", taskCode)
 		}
 	}

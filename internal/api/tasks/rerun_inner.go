@@ -30,7 +30,7 @@ func (w *Workflows) checkInnerRerun(ctx context.Context, op, subject string, old
 		return nil
 	}
 	return messages.Errorf(messages.Conflict, op, subject, "cannot rerun this workflow on its own: it is nested in workflow %s", call.Id).
-		WithHint("flowcli workflow rerun %s runs the rest of both workflows; to rerun only this one, choose a starting part with --from (API field: from)", call.Id)
+		WithHint("to resume both workflows, run `flowcli workflow rerun %s`; to rerun only the nested one, choose where it starts with --from (API field: from)", call.Id)
 }
 
 // handledFailure reports whether a workflow continued after one of its steps ended without a result.

@@ -41,22 +41,22 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 	name := slot.Name{Session: g.Session, Slot: g.Slot}
 	subject := fmt.Sprintf("slot %s of session %s", g.Slot, g.Session)
 	if g.Slot == "" || len(g.Slot) > slot.MaxName {
-		return messages.Errorf(messages.Invalid, "grant", subject, "the slot name must be 1 to %d bytes long", slot.MaxName)
+		return messages.Errorf(messages.Invalid, "grant", subject, "internal error: the slot name must be 1 to %d bytes long", slot.MaxName)
 	}
 	if g.Window > messages.MaxWindow {
-		return messages.Errorf(messages.Invalid, "grant", subject, "the slot requested too many calls at a time: %d (limit %d)", g.Window, messages.MaxWindow)
+		return messages.Errorf(messages.Invalid, "grant", subject, "internal error: the slot requested too many calls at a time: %d (limit %d)", g.Window, messages.MaxWindow)
 	}
 	if known := slot.LoadSessions(ctx.Tx, session.Node); session.Boot < known.Lowest && !plant.On(plant.OldSession) {
 		return messages.Errorf(messages.NotFound, "grant", subject, "session ended").WithHint("start a new session")
 	}
 	p := ctx.Processor(g.Processor)
 	if p.Config == nil {
-		refusal := messages.Errorf(messages.Unavailable, "grant", subject, "the partition has not received the configuration of processor %s yet", g.Processor)
+		refusal := messages.Errorf(messages.Unavailable, "grant", subject, "processor %s is still being set up; the node will try again", g.Processor)
 		refusal.RetryAfter = apply.UnknownRetry
 		return refusal
 	}
 	if l, ok := ctx.Slot(name); p.Credits.Full() && !(ok && l.Processor == g.Processor) {
-		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s has too many slots", g.Processor)
+		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s has too many slots (concurrent calls); lower its concurrency", g.Processor)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 func readSession(op, text string) (messages.SessionID, *messages.Error) {
 	session, err := messages.ParseSession(text)
 	if err != nil || session.String() != text || len(text) > slot.MaxName || session.Boot == math.MaxUint64 {
-		return session, messages.Errorf(messages.Invalid, op, text, "invalid session ID: want NODE/BOOT")
+		return session, messages.Errorf(messages.Invalid, op, text, "internal error: invalid session ID: want NODE/BOOT")
 	}
 	return session, nil
 }

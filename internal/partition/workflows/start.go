@@ -158,7 +158,7 @@ func inputOf(c *messages.Enqueue) []byte {
 func checkStart(ctx *apply.Context, id messages.CallID, m *messages.StartWorkflow) *messages.Error {
 	subject := func() string { return m.Name }
 	if ctx.Partition.Level < messages.LevelWorkflows {
-		return messages.Errorf(messages.Unavailable, op, m.Name, "%s has not reached the feature level that workflows need", ctx.Group.Name()).
+		return messages.Errorf(messages.Unavailable, op, m.Name, "workflows are not available until the upgrade of %s is complete", ctx.Group.Name()).
 			WithHint("try again shortly; `flowcli network` shows the feature level, which rises after the last node is upgraded")
 	}
 	if reason := workflow.InvalidTreeReason(ctx.Partition.Level, m.Parts, m.OnError); reason != "" {

@@ -99,7 +99,7 @@ class Mux:
     def block(self, signal: Signal, timeout: float | None) -> bool:
         """Waits for a signal, and reports whether it came in time."""
         if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
-            raise Refused("cannot wait for a submitted call in a log handler or finalizer that runs on the client's I/O thread; use enqueue() instead")
+            raise Refused("waiting for a call in this log handler or finalizer would deadlock the client's I/O thread; use enqueue() instead")
         if not self.threadless:
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
