@@ -50,7 +50,7 @@ func (r *remote) Stop(*actor.PID) {}
 func seal(target string, sender *actor.PID, m any) ([]byte, error) {
 	p, ok := m.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("%T is not a protobuf message", m)
+		return nil, fmt.Errorf("internal error: %T is not a protobuf message", m)
 	}
 	body, err := proto.Marshal(p)
 	if err != nil {
@@ -93,7 +93,7 @@ func open(envelope *messages.ActorEnvelope) (proto.Message, error) {
 	}
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(envelope.Type))
 	if err != nil {
-		return nil, fmt.Errorf("message type is unknown to this version")
+		return nil, fmt.Errorf("unknown message type; the sending node may run a newer release")
 	}
 	m := kind.New().Interface()
 	return m, proto.Unmarshal(envelope.Message, m)

@@ -205,7 +205,7 @@ func trust(authority string) (*tls.Config, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(authority)) {
-		return nil, messages.Errorf(messages.Invalid, "create client", "authority", "certificate authority is not a PEM certificate")
+		return nil, messages.Errorf(messages.Invalid, "create client", "authority", "the CA certificate is not valid PEM")
 	}
 	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS13}, nil
 }

@@ -67,13 +67,13 @@ func (r *Router) queryHere(ctx context.Context, limit time.Duration, q *messages
 	}
 	// After a start the state is as of its last flush. A group without a majority cannot get further, and tells what it has.
 	if _, led := g.Leader(); !g.Current() && (led || len(r.config.Placement(group)) == 1) {
-		return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s is not ready: it is still applying its log", r.config.Self)
+		return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "node %s is still loading recent changes; try again shortly", r.config.Self)
 	}
 	if q.GetIndex() > 0 {
 		wait, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		if err := g.WaitApplied(wait, q.GetIndex()); err != nil {
-			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "the replica on node %s has not caught up to log entry %d: %v", r.config.Self, q.GetIndex(), err)
+			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "node %s has not caught up with recent changes (log entry %d): %v", r.config.Self, q.GetIndex(), err)
 		}
 	}
 	return r.config.Query(ctx, q)

@@ -79,7 +79,7 @@ func (u *Uploads) Serve(ctx context.Context, token string, c net.Conn) {
 
 func (u *Uploads) store(ctx context.Context, token string, c net.Conn, h uploadHeader) error {
 	if h.Size == 0 || h.Size > messages.MaxValue || h.Group == uint32(messages.Meta) || h.Group > messages.MaxPartitions {
-		return messages.Errorf(messages.Invalid, "store large value", "", "the upload has an invalid size or destination (%d bytes, Raft group %d)", h.Size, h.Group)
+		return messages.Errorf(messages.Invalid, "store large value", "", "internal error: the upload has an invalid size or destination (%d bytes, Raft group %d)", h.Size, h.Group)
 	}
 	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()

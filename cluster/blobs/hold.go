@@ -122,7 +122,7 @@ func (s *Service) HandleHold(ctx context.Context, _ messages.NodeID, body []byte
 		return nil, err
 	}
 	if q.Group == uint32(messages.Meta) || q.Group > messages.MaxPartitions {
-		return nil, fmt.Errorf("hold blobs: invalid partition %d", q.Group)
+		return nil, fmt.Errorf("internal error: request to store blobs in invalid partition %d", q.Group)
 	}
 	return s.hold(ctx, messages.GroupID(q.Group), q.Blobs), nil
 }

@@ -12,9 +12,9 @@ import (
 var (
 	// errBlocked means that a blob is lost, or that no server has space for it. Either can change
 	// without a change to the partition, so repair is tried again after maxRest.
-	errBlocked = errors.New("some blobs cannot be repaired now")
+	errBlocked = errors.New("cannot replace the missing copies of some blobs: the blobs are lost, or no server has space for them")
 	// errUnreferenced makes repair recheck a blob that will soon be dropped or referenced.
-	errUnreferenced = errors.New("a blob without references was not repaired")
+	errUnreferenced = errors.New("skipped the repair of an unused blob; it will be checked again")
 )
 
 // sooner returns the error that is retried sooner.
@@ -91,7 +91,7 @@ func (s *Service) fetchMissing(ctx context.Context, group messages.GroupID, miss
 			case holdNoSpace:
 				tooLarge = append(tooLarge, batch[i])
 			case holdFailed:
-				err = errors.New("some copies are still missing")
+				err = errors.New("some blobs still have too few copies")
 			}
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // newBlob returns the commands that upload and download binary data.
 func newBlob(c *cli) *cobra.Command {
 	put := blobCommand(&cobra.Command{
-		Use: "put PATH", Short: "Upload a file or directory, and print its handle",
+		Use: "put PATH", Short: "Upload a file or directory, and print a handle to pass to calls",
 		Long: `Upload a file or directory, and print its handle. For the next 24 hours, you can pass the
 handle to any number of calls. If PATH is -, the data is read from stdin, and functions
 receive it as bytes.`,

@@ -110,7 +110,7 @@ func isPaused(call *messages.CallInfo) bool {
 func newWorkflowAnswer(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "answer ID EVENT [DATA | NAME=VALUE…]",
-		Short: "Answer or reject an event that a workflow is waiting for",
+		Short: "Send an answer or a rejection to a waiting workflow",
 		Long: `Answer or reject an event that a workflow is waiting for. An answer that arrives early is
 kept until the workflow reaches the event.
 

@@ -96,7 +96,7 @@ func (c *change) checkPlugCount(op string, o, source, target *messages.Object) *
 	switch {
 	case others(source, (*messages.Plug).GetSource) >= messages.MaxPlugs:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "too many outgoing plugs (limit %d) on socket %s", messages.MaxPlugs, source.Name).
-			WithHint("connect one plug to a socket that returns its argument, and add more plugs from that socket")
+			WithHint("fan out in two stages: send the results to a function that just returns its argument, and connect the other destinations to that function")
 	case others(target, (*messages.Plug).GetTarget) >= messages.MaxPlugs:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "too many incoming plugs (limit %d) on socket %s", messages.MaxPlugs, target.Name).
 			WithHint("connect some of the sources to a second socket for the same function")

@@ -83,14 +83,14 @@ func (k checker) workerNodes() error {
 	for _, g := range Groups(k.view) {
 		for _, r := range g.Replicas {
 			if load(k.view, messages.Kind_KIND_NODE, r.Node).IsWorkerNode() {
-				return fmt.Errorf("worker node %s must not store data, but has a replica of Raft group %d", r.Node, g.Group)
+				return fmt.Errorf("internal error: worker node %s must not store data, but has a replica of Raft group %d", r.Node, g.Group)
 			}
 		}
 	}
 	for _, o := range all(k.view, messages.Kind_KIND_NODE) {
 		n := o.GetNode()
 		if n.JoinToken != "" && load(k.view, messages.Kind_KIND_JOIN_TOKEN, n.JoinToken).GetJoinToken().GetScheduler() != n.Scheduler {
-			return fmt.Errorf("the join token of worker node %s is missing, or belongs to a different scheduler than the node", o.Name)
+			return fmt.Errorf("internal error: the join token of worker node %s is missing, or belongs to a different scheduler than the node", o.Name)
 		}
 	}
 	return nil

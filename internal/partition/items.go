@@ -43,7 +43,7 @@ func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, err
 	stream := item.Load(view, place.Seq)
 	if q.Offset < stream.First {
 		return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "item %d was dropped; the oldest stored item is %d", q.Offset, stream.First).
-			WithHint("a call retains its last %d MiB of items; read them sooner, or connect an ITEM plug", messages.MaxItemBytes>>20)
+			WithHint("only the last %d MiB that a generator yields are kept; read the items sooner, or forward them to another function with an ITEM plug", messages.MaxItemBytes>>20)
 	}
 	size := 0
 	for one := range stream.From(view, q.Offset) {

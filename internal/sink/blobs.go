@@ -26,7 +26,7 @@ type blobTarget interface {
 	WriteBlob(ctx context.Context, r messages.Reference, open func() (BlobFile, error)) error
 }
 
-var errNoBlobs = errors.New("this kind of sink cannot store blobs")
+var errNoBlobs = errors.New("blobs (files and binary data) can be exported only to a directory or to S3")
 
 // blobName returns the path of a blob, relative to the sink's address.
 func blobName(r messages.Reference) string { return "blobs/" + hex.EncodeToString(r.Hash[:]) }

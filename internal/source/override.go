@@ -23,7 +23,7 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 		case reason != "":
 			return nil, messages.Errorf(messages.Invalid, op, subject, "%s cannot parse the source code: %s", by, reason)
 		case len(found) != 1 || found[0].Name != o.GetFunction():
-			return nil, messages.Errorf(messages.Invalid, op, subject, "the source code must define only the function that it overrides, but it defines: %s", list(o.GetFunction(), namesOf(found)))
+			return nil, messages.Errorf(messages.Invalid, op, subject, "the new code must define only the function that you are replacing or adding, but it defines: %s", list(o.GetFunction(), namesOf(found)))
 		}
 		at := slices.IndexFunc(functions, func(f *messages.Function) bool { return f.Name == o.GetFunction() })
 		put := found[0]

@@ -101,7 +101,7 @@ var versionPart = regexp.MustCompile(`^(\^|~=|~|===?|!=|<=|>=|<|>|)\s*(v?[0-9][\
 // poetryVersions converts a Poetry constraint to PEP 440. For example, ^1.2 becomes >=1.2,<2.
 func poetryVersions(text string) (string, error) {
 	if strings.Contains(text, "|") {
-		return "", fmt.Errorf("%q has alternative version ranges, which pip does not support", text)
+		return "", fmt.Errorf("the version constraint %q uses | (or), which pip does not support; use a single range", text)
 	}
 	var bounds []string
 	text = regexp.MustCompile(`([\^~=!<>])\s+`).ReplaceAllString(text, "$1")

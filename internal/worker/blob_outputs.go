@@ -62,7 +62,7 @@ func (d *dialogue) producer(body []byte) (sent, error) {
 	defer d.mu.Unlock()
 	i := d.place(binary.BigEndian.Uint64(body))
 	if i < 0 || !d.sent[i].begun {
-		return sent{}, errors.New("the worker sent a blob or artifact for a call that was not running")
+		return sent{}, errors.New("internal error: the worker sent a blob or artifact for a call that was not running")
 	}
 	if d.sent[i].outputs == nil {
 		d.sent[i].outputs = &outputs{open: map[string]*blob.Writer{}, staged: map[string]messages.Reference{}}
@@ -87,7 +87,7 @@ func (d *dialogue) readBlob(r *bufio.Reader, size int) error {
 	}
 	o, url := s.outputs, messages.NewBlobURL+strconv.FormatUint(uint64(binary.BigEndian.Uint32(body[8:])), 10)
 	if _, ended := o.staged[url]; ended {
-		return errors.New("the worker sent data after a blob's last frame")
+		return errors.New("internal error: the worker sent data after the end of a blob")
 	}
 	if o.err = d.writeBlob(s, url, body[blobHeader:], body[blobHeader-1] != 0); o.err != nil {
 		o.abort()
@@ -98,7 +98,7 @@ func (d *dialogue) readBlob(r *bufio.Reader, size int) error {
 // writeBlob appends data to a new blob. It waits while the disk is full, which blocks the worker.
 func (d *dialogue) writeBlob(s sent, url string, data []byte, last bool) error {
 	if s.blobs == nil {
-		return messages.Errorf(messages.Invalid, "store blob", "", "the node has no blob store")
+		return messages.Errorf(messages.Invalid, "store blob", "", "this node has no storage for files or large binary values")
 	}
 	o, lifetime := s.outputs, s.blobs.Lifetime(s.call, s.attempt)
 	deadline := time.Now().Add(spaceTimeout)

@@ -33,7 +33,7 @@ func (d *dialogue) lastProgress(body []byte) error {
 	defer d.mu.Unlock()
 	i := d.place(binary.BigEndian.Uint64(body))
 	if i < 0 || !d.sent[i].begun {
-		return errors.New("the worker sent a progress report for a call that was not running")
+		return errors.New("internal error: the worker sent a progress report for a call that was not running")
 	}
 	d.sent[i].progress = decodeProgress(body[8:])
 	return nil

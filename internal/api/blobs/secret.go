@@ -24,7 +24,7 @@ func (s *Service) CheckSecretRemoval(ctx context.Context, op, secret string) err
 		return messages.Errorf(messages.Unavailable, op, "secret "+secret, "cannot check whether blobs in S3 still need the secret: %v", err).
 			WithHint("try again, or skip the check with --force")
 	case count > 0:
-		return messages.Errorf(messages.Conflict, op, "secret "+secret, "the secret has the credentials for %s in S3", rpc.Count(count, "blob")).
+		return messages.Errorf(messages.Conflict, op, "secret "+secret, "the secret is still needed to read %s in S3", rpc.Count(count, "blob")).
 			WithHint("wait until the calls that use these blobs have been deleted, or use --force, which can make the blobs unreadable")
 	}
 	return nil

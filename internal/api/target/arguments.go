@@ -130,7 +130,7 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 func oneForGate(op string, t *Socket, args *messages.Arguments) error {
 	if len(args.Positional) != 0 || len(args.Named) != 1 {
 		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "when a call's arguments are sent separately, each request must contain exactly one named argument").
-			WithHint("send the arguments separately, or all together as data")
+			WithHint("send one request for each argument, or make an ordinary call with all of them")
 	}
 	if size := args.Inline(); size > messages.MaxValue {
 		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the argument is too large: %d bytes (limit %d)", size, messages.MaxValue)

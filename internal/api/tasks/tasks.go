@@ -282,8 +282,8 @@ func (t *Service) toSocket(ctx context.Context, op, name string, send func(*targ
 		err = send(now)
 	}
 	if now.ID == to.ID || errors.Is(err, messages.NotFound) {
-		return messages.Errorf(messages.Unavailable, op, "socket "+name, "the socket is not ready: its configuration has not reached its partition yet").
-			WithHint("the socket was just added or is being deleted; try again")
+		return messages.Errorf(messages.Unavailable, op, "socket "+name, "the function is not ready to accept calls").
+			WithHint("it was just deployed or is being deleted; try again")
 	}
 	return err
 }

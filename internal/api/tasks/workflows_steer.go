@@ -208,7 +208,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 		return nil, messages.Errorf(messages.Invalid, op, subject, "this is part %s of workflow %s, and cannot be rerun on its own", old.Step.Path, calls.IDText(old.Flowparent)).
 			WithHint("rerun that workflow, and select this part with --from (API field: from)")
 	case old.Socket != messages.WorkflowSocket:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "this is a call of socket %s, not a workflow", old.Name)
+		return nil, messages.Errorf(messages.Invalid, op, subject, "this ID belongs to a call of the function %s, not a workflow", old.Name)
 	case old.Finished == 0:
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the workflow is still running").WithHint("cancel it first with `flowcli workflow cancel`")
 	case old.Step.GetLoop().GetPassed() && m.From == "":
@@ -243,7 +243,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !tree.UsesInput(start.Parts, at[0].Part) &&
 		(!start.Parts[0].KeepInput || !gets(start.Parts, 0, at[0].Part)) { // there it would become the variable input
 		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun with new input: the workflow definition sets all arguments of %s, so the input would be ignored", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
-			WithHint("to change the arguments, submit a new definition, or call the function that returned this workflow again")
+			WithHint("change the arguments in the definition and submit it again; if a function created this workflow, call that function again")
 	}
 	if m.Data == nil {
 		if err := w.reuseSuppliedValue(ctx, start, old); err != nil {

@@ -29,7 +29,7 @@ type Source struct {
 
 // ErrGrown means that partitions were added, so that a backup would lack them. Write returns it
 // before it has written anything.
-var ErrGrown = messages.Errorf(messages.Gone, "back up network", "", "cannot continue the backup: partitions were added to the network")
+var ErrGrown = messages.Errorf(messages.Gone, "back up network", "", "partitions were added since the previous backup, so a new full backup is needed")
 
 // Write writes a backup. It first takes a snapshot of each group in turn. The log entries up to a
 // point after the last snapshot let archive.Fit make the snapshots consistent. If after has a

@@ -64,7 +64,7 @@ func Serve(ctx context.Context, conn net.Conn, hold func(context.Context, messag
 		case wantState:
 			err = held.State(ctx, out)
 		default:
-			err = fmt.Errorf("unknown snapshot request %q", want)
+			err = fmt.Errorf("internal error: unknown snapshot request %q", want)
 		}
 		if err := out.end(err); err != nil {
 			return err
@@ -164,7 +164,7 @@ func (c *peerSnapshot) request(ctx context.Context, question []byte, take func([
 			return nil
 		}
 		if n&^errorFlag > maxPart {
-			return fmt.Errorf("response part is too large: %d bytes (limit %d)", n&^errorFlag, maxPart)
+			return fmt.Errorf("corrupt data: a piece of the backup sent by another node is too large: %d bytes (limit %d)", n&^errorFlag, maxPart)
 		}
 		b := make([]byte, n&^errorFlag)
 		if _, err := io.ReadFull(c.in, b); err != nil {

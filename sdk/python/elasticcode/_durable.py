@@ -53,7 +53,7 @@ def durable(function: Any = None, /, **settings: Any) -> Any:
     """
     if retrying := settings.keys() & _RETRY_SETTINGS:
         raise TypeError(
-            f"@durable has no setting {min(retrying)}, because a retry would replay the function and fail in the same way; set it on the tasks that the function submits"
+            f"@durable has no setting {min(retrying)}, because retrying a durable function would repeat the same failure; set it on the tasks that the function submits"
         )
     try:
         configure = task(**settings)

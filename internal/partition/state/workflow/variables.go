@@ -87,7 +87,7 @@ func (b Begin) VariablesSize() (size uint64) {
 func CheckVariables(view kv.View) (errs []error) {
 	for k := range view.Scan([]byte(kept), kv.PrefixEnd([]byte(kept))) {
 		if place := placeIn(k[len(kept):]); !Known(view, place) {
-			errs = append(errs, fmt.Errorf("workflow %d was dropped, but a value of its part %d is still kept", place, numberIn(k, kept)))
+			errs = append(errs, fmt.Errorf("internal error: workflow %d was deleted, but a value of its part %d is still stored", place, numberIn(k, kept)))
 		}
 	}
 	return errs
