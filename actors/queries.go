@@ -23,7 +23,7 @@ func (s *System) Slots(ctx context.Context, node messages.NodeID, grace time.Dur
 	}
 	slots, ok := answer.(*messages.NodeSlots)
 	if !ok {
-		return nil, messages.Errorf(messages.Unavailable, "get slot states", string(node), "unexpected response of type %T", answer)
+		return nil, messages.Errorf(messages.Unavailable, "get slot states", string(node), "internal error: unexpected response of type %T", answer)
 	}
 	return slots, nil
 }
@@ -40,7 +40,7 @@ func (s *System) History(ctx context.Context, node messages.NodeID, q *messages.
 	}
 	told, ok := answer.(*messages.History)
 	if !ok {
-		return nil, messages.Errorf(messages.Unavailable, "get call history", string(node), "unexpected response of type %T", answer)
+		return nil, messages.Errorf(messages.Unavailable, "get call history", string(node), "internal error: unexpected response of type %T", answer)
 	}
 	return told, nil
 }

@@ -139,7 +139,7 @@ func (e *attemptError) replace(c *messages.Complete) {
 func (s *outcomeStream) importArtifacts(one *outcome) *attemptError {
 	var byName map[string]messages.Handle
 	if json.Unmarshal(one.blobs.artifacts, &byName) != nil {
-		return badResult(errors.New("the artifacts are not a JSON object of blob handles"))
+		return badResult(errors.New("internal error: the worker sent an invalid list of artifacts"))
 	}
 	if len(byName) == 0 {
 		return nil
@@ -152,7 +152,7 @@ func (s *outcomeStream) importArtifacts(one *outcome) *attemptError {
 		return problem
 	}
 	if len(messages.BlobsIn(text)) != len(byName) {
-		return badResult(errors.New("an artifact is not a stored blob"))
+		return badResult(errors.New("an artifact of the call does not refer to a stored file"))
 	}
 	one.complete.Artifacts = text
 	return nil
@@ -217,7 +217,7 @@ func (s *outcomeStream) resolveHandles(one *outcome, refs map[string]messages.Re
 		} else if r, ok := named[hash]; ok && valid {
 			refs[url] = r
 		} else if strings.HasPrefix(url, messages.NewBlobURL) {
-			return nil, fmt.Errorf("the worker did not send the data of blob %.40q", url)
+			return nil, fmt.Errorf("internal error: the worker did not send the data of blob %.40q", url)
 		} else {
 			foreign = append(foreign, url)
 		}

@@ -28,7 +28,7 @@ const (
 const entryOverhead = 192
 
 // errTurnTooLarge means that a recorded turn does not fit a frame with the current one.
-var errTurnTooLarge = fmt.Errorf("cannot resume the durable call: its new input plus one entry of its history is too large (limit %d bytes)", messages.MaxValue)
+var errTurnTooLarge = fmt.Errorf("cannot resume the durable call: its latest results and events, together with an earlier step that it must replay, are too large (limit %d bytes)", messages.MaxValue)
 
 // turnSize estimates the bytes of a turn in a call frame.
 func turnSize(t *messages.Turn) (bytes uint64) {

@@ -34,5 +34,5 @@ func FetchAuthority(ctx context.Context, address, hash string) (string, error) {
 			return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})), nil
 		}
 	}
-	return "", errors.New("the node's certificate does not match: the node belongs to another network, or the network secret has been rotated")
+	return "", errors.New("the node's certificate does not match the hash after # in the address: the node belongs to another network, or the network secret has been rotated")
 }

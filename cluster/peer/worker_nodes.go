@@ -114,7 +114,7 @@ func (t *Transport) maySend(to messages.NodeID, kind Kind) error {
 	if rules := t.workers.Load(); rules != nil && slices.Contains(rules.Outgoing, kind) {
 		return nil
 	}
-	return unsent{messages.Errorf(messages.Denied, "send to node", string(to), "cannot send a message of kind %d to a worker node", kind)}
+	return unsent{messages.Errorf(messages.Denied, "send to node", string(to), "internal error: cannot send a message of kind %d to a worker node", kind)}
 }
 
 // SweepWorkers closes the connections of worker nodes that are not admitted any more. It also frees

@@ -37,7 +37,7 @@ one of its methods has stored some.`,
 func newActorLs(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:               "ls [CLASS]",
-		Short:             "List actor classes, or list a class's actors that have stored state",
+		Short:             "List actor classes, or the stored actors of one class",
 		Example:           "flowcli actor ls\nflowcli actor ls shop.Cart\nflowcli -o jsonl actor ls shop.Cart",
 		Args:              oneAnd("to show one actor, run: flowcli actor show CLASS %s"),
 		ValidArgsFunction: c.completeClasses,

@@ -64,7 +64,7 @@ func (p coming) wait(ctx context.Context) error {
 		return nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, messages.Deadline): // the node may hear it pass first
 		return messages.Errorf(messages.Deadline, "wait for processor", name, "the processor is not ready yet (status: %s)", told).
-			WithHint("the processor continues to start; to check on it, run: flowcli ls processor -n %s", name)
+			WithHint("the processor is still starting in the background; to check on it, run: flowcli ls processor -n %s", name)
 	case err == nil:
 		return messages.Errorf(messages.Unavailable, "wait for processor", name, "the node stopped sending status updates")
 	}

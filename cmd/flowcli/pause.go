@@ -10,7 +10,7 @@ import (
 func newPause(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "pause",
-		Short: "Pause the entire network",
+		Short: "Pause all calls and schedules on every node",
 		Long: `Pause the entire network until you resume it.
 
 New calls are accepted and queued. Running calls have 10 seconds to complete. A call that

@@ -133,7 +133,7 @@ func appOutcome(r *messages.ObjectResponse) (done bool, err error) {
 	}
 	for _, o := range r.Related {
 		if d := o.GetDeployment(); d != nil && d.NextStatus == "failed" {
-			return false, messages.Errorf(messages.Conflict, "", "", "the update of processor %s failed, so the processor keeps serving its previous tasks: %s", r.Object.Name, d.NextMessage)
+			return false, messages.Errorf(messages.Conflict, "", "", "the update of processor %s failed, so the previous code is still running: %s", r.Object.Name, d.NextMessage)
 		}
 	}
 	return false, nil

@@ -18,7 +18,7 @@ import (
 func newWorkflowEval(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "eval [EXPRESSION]",
-		Short: "Try an expression, and print its result as JSON",
+		Short: "Evaluate a workflow expression and print the result as JSON",
 		Long: `Evaluate a CEL expression as a workflow would, and print its result as JSON. Nothing is
 stored.
 

@@ -19,8 +19,8 @@ import (
 func newWorkflowShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show ID|NAME",
-		Short: "Show a workflow's tree with the state of each part",
-		Long: `Show a workflow's tree with the state of each part.
+		Short: "Show a workflow's steps and their states as a tree",
+		Long: `Show a workflow's steps and their states as a tree.
 
 If NAME is a saved workflow, print its definition in the format that "flowcli workflow save"
 accepts. Otherwise, NAME selects the latest workflow whose file declares that name.
@@ -78,7 +78,7 @@ func (c *cli) showPart(ctx context.Context, id, path string) error {
 	call, _ := net.GetCall(ctx, id, false) // the next request reports any error
 	switch {
 	case call.GetKind().Durable() && path != "":
-		return messages.Errorf(messages.Invalid, "show", "call "+id, "cannot use --path: this is a call of a durable function, not a workflow").WithHint("to show one of its calls, run: flowcli task show ID")
+		return messages.Errorf(messages.Invalid, "show", "call "+id, "--path works only for workflows, but this call runs a durable function").WithHint("omit --path; to show a call that the function made, run: flowcli task show ID")
 	case call.GetKind().Durable():
 		return c.showJournal(ctx, net, id)
 	}

@@ -94,10 +94,10 @@ func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables ma
 	case exited:
 		return nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
 	case err != nil:
-		return nil, fmt.Errorf("cannot start the evaluator: %w", err)
+		return nil, fmt.Errorf("cannot start the process that evaluates workflow expressions: %w", err)
 	}
 	if err := json.Unmarshal(out, &response); err != nil {
-		return nil, fmt.Errorf("cannot read the evaluator's response: %w", err)
+		return nil, fmt.Errorf("internal error: cannot read the result of a workflow expression: %w", err)
 	}
 	if response.Failed != nil {
 		return nil, response.Failed

@@ -72,8 +72,8 @@ func (c *change) knowsAccess(op, name string) *messages.Error {
 	if level >= messages.LevelAccess {
 		return nil
 	}
-	return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but users need level %d", level, messages.LevelAccess).
-		WithHint("the feature level rises after all nodes are upgraded")
+	return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but user accounts need level %d", level, messages.LevelAccess).
+		WithHint("upgrade all nodes, then run `flowcli upgrade finish`")
 }
 
 func (c *change) checkUser(op string, o *messages.Object) *messages.Error {

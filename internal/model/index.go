@@ -136,21 +136,21 @@ func (k checker) indexes() error {
 	found := 0
 	for key, value := range k.view.Scan([]byte(indexes), kv.PrefixEnd([]byte(indexes))) {
 		if wanted, _ := want.Get(key); !bytes.Equal(value, wanted) {
-			return fmt.Errorf("the index entry %q is %q, but should be %q", key, value, wanted)
+			return fmt.Errorf("corrupt data: the index entry %q is %q, but should be %q", key, value, wanted)
 		}
 		found++
 	}
 	if found != want.Len() {
-		return fmt.Errorf("the indexes of nodes and deployments have %d entries, but should have %d", found, want.Len())
+		return fmt.Errorf("corrupt data: the indexes of nodes and deployments have %d entries, but should have %d", found, want.Len())
 	}
 	for _, id := range keysBelow(k.view, []byte(nodeViews)) {
 		if load(k.view, messages.Kind_KIND_NODE, id) == nil {
-			return fmt.Errorf("stale record: node %s does not exist, but its configuration version is still stored", id)
+			return fmt.Errorf("corrupt data: node %s does not exist, but its configuration version is still stored", id)
 		}
 	}
 	for _, id := range keysBelow(k.view, []byte(standbyNodes)) {
 		if load(k.view, messages.Kind_KIND_PROCESSOR, id) == nil {
-			return fmt.Errorf("stale record: processor %s does not exist, but standby nodes are still assigned to it", id)
+			return fmt.Errorf("corrupt data: processor %s does not exist, but standby nodes are still assigned to it", id)
 		}
 	}
 	return nil

@@ -92,7 +92,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Gates:
 		gate, ok := gates.View(view, q.Gates.GetSocket())
 		if !ok {
-			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "the socket is not ready: its partition has not received the socket's configuration")
+			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "the socket is not ready: it is still being set up; try again in a moment")
 		}
 		to.Gate = gate
 	case *messages.QueryRequest_Mailboxes:
@@ -146,7 +146,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Backlogs:
 		to.Backlogs = partition.Backlogs(view, now)
 	default:
-		return messages.Errorf(messages.Invalid, "query partition", "", "this version does not support the query")
+		return messages.Errorf(messages.Invalid, "query partition", "", "this node's version does not support the query; upgrade the node")
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (c Config) validateRole() error {
 		return fmt.Errorf("--role %s: must be all, server or worker", c.Role)
 	}
 	if len(c.Join) == 0 {
-		return errors.New("--role worker: requires --join with the gossip address (base port + 2) of at least one server")
+		return errors.New("--role worker: requires --join with the host:port of at least one server; the port is that server's --port plus 2")
 	}
 	for _, flag := range []struct {
 		name string
@@ -57,7 +57,7 @@ func (c Config) validateRole() error {
 		}
 	}
 	if c.JoinToken == "" && !c.Insecure && !loopback(c.Bind) {
-		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`, or use --insecure for a network without authentication that only trusted machines can reach", c.Bind)
+		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`. If the network has no authentication and only trusted machines can reach it, use --insecure instead", c.Bind)
 	}
 	for _, address := range c.Join {
 		if _, err := peerAddressOf(address); err != nil {
@@ -72,7 +72,7 @@ func peerAddressOf(gossip string) (string, error) {
 	host, text, _ := net.SplitHostPort(gossip) // on error, the port is empty
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil || host == "" || port < 2 {
-		return "", fmt.Errorf("--join %s: must be the host:port of a server's gossip address (its base port + 2)", gossip)
+		return "", fmt.Errorf("--join %s: must be the host:port of a server; the port is that server's --port plus 2", gossip)
 	}
 	return join(host, int(port)-1), nil
 }

@@ -42,7 +42,7 @@ func Journal(view kv.View, q *messages.GetJournalRequest, now int64) (*messages.
 	}
 	rec := call.At(view, place)
 	if !rec.Kind.Durable() {
-		return nil, nil, messages.Errorf(messages.Invalid, op, "call "+id.String(), "the call has no journal (replay history): the function of socket %s is not durable", rec.Name)
+		return nil, nil, messages.Errorf(messages.Invalid, op, "call "+id.String(), "the call has no replay history, because the function %s is not durable", rec.Name)
 	}
 	j := &messages.Journal{}
 	if h, ok := journal.Load(view, rec.Seq); ok {

@@ -188,7 +188,7 @@ func (m *mirror) failure(err error) error {
 	switch {
 	case errors.As(err, &refusal) && errors.Is(err, messages.Denied):
 		kind, hint = messages.Denied, refusal.Hint
-		err = fmt.Errorf("the server redirects to %s: %s", refusal.Subject, refusal.Reason)
+		err = fmt.Errorf("the git server redirects to %s, which is not allowed: %s", refusal.Subject, refusal.Reason)
 	case errors.As(err, &odd) && errors.Is(odd.Err, plumbing.ErrReferenceNotFound):
 		kind, hint = messages.Invalid, "check out a branch in the repository"
 		err = errors.New("HEAD is detached, at a commit that is not the tip of any branch")

@@ -33,7 +33,7 @@ func (d *dialogue) concurrentEvent(kind byte, body []byte) (Event, error) {
 	defer d.mu.Unlock()
 	i := d.place(seq)
 	if !d.together || i < 0 || d.sent[i].begun == (kind == frameAlone) {
-		return nil, errors.New("the worker sent a frame for a call that was not running")
+		return nil, errors.New("internal error: the worker sent a message for a call that was not running")
 	}
 	switch of := d.sent[i]; kind {
 	case frameAlone:
@@ -46,7 +46,7 @@ func (d *dialogue) concurrentEvent(kind byte, body []byte) (Event, error) {
 	default:
 		length, rest := binary.BigEndian.Uint32(body[8:]), body[8+4:]
 		if uint64(length) > uint64(len(rest)) {
-			return nil, errors.New("the worker sent a truncated progress report")
+			return nil, errors.New("internal error: the worker sent a truncated progress report")
 		}
 		return said{of: of, progress: decodeProgress(rest[:length]), text: rest[length:]}, nil
 	}

@@ -278,11 +278,11 @@ func enter() (control *os.File, pipes []uintptr, err error) {
 	}
 	parts, err := unix.ParseSocketControlMessage(rights[:n])
 	if err != nil || len(parts) != 1 {
-		return nil, nil, fmt.Errorf("no pipes were received from the container: %v", err)
+		return nil, nil, fmt.Errorf("cannot connect to the worker in the container: %v", err)
 	}
 	got, err := unix.ParseUnixRights(&parts[0])
 	if err != nil || len(got) != len(pipesInside) {
-		return nil, nil, fmt.Errorf("unexpected number of pipes received (%d): %v", len(got), err)
+		return nil, nil, fmt.Errorf("internal error: the container sent an unexpected number of pipes (%d): %v", len(got), err)
 	}
 	for _, fd := range got {
 		pipes = append(pipes, uintptr(fd))

@@ -99,7 +99,7 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 	}
 	m, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("cannot parse the marker that identifies the worker's processes: %w", err)
+		return 0, fmt.Errorf("internal error: cannot parse the marker that identifies the worker's processes: %w", err)
 	}
 	carryMark(mark(m))
 	pid := 0

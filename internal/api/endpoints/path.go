@@ -51,8 +51,8 @@ func CheckNotVariable(processor, endpoint string) error {
 	if variable == nil {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, "serve processor", processor, "cannot set the variable %s with -e, because -e sets the endpoint (an HTTP path)", variable[1]).
-		WithHint("store the value with `flowcli add secret %s`, then pass --secret %[1]s", variable[1])
+	return messages.Errorf(messages.Invalid, "serve processor", processor, "use --env to set the variable %s; -e sets the endpoint (an HTTP path)", variable[1]).
+		WithHint("if the value is secret, store it with `flowcli add secret %s`, then pass --secret %[1]s", variable[1])
 }
 
 func isReserved(at string) bool {

@@ -118,7 +118,7 @@ func (g *Guard) closed(p *policy) bool {
 func (g *Guard) Allow(ctx context.Context, procedure string, m proto.Message) error {
 	rule, ok := access.Of(procedure)
 	if !ok {
-		return messages.Errorf(messages.Denied, "call", procedure, "permission denied: no access rule is defined for this API method")
+		return messages.Errorf(messages.Denied, "call", procedure, "internal error: no access rule is defined for this API method")
 	}
 	if err := g.allow(ctx, g.now(), rule, m); err != nil {
 		return g.reconsider(ctx, procedure, rule, m, err)

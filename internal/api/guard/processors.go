@@ -80,7 +80,7 @@ func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
 	}
 	if who == nil && err == nil {
 		err = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "the token is not valid here: it belongs to a worker that has exited or runs on another node").
-			WithHint("a function's FLOW_TOKEN is only valid at its FLOW_API; for other programs, create a token with `flowcli token add`")}
+			WithHint("inside a function, send FLOW_TOKEN only to the address in FLOW_API; for other programs, create a token with `flowcli token add`")}
 	}
 	return who, err
 }

@@ -59,7 +59,7 @@ func (s *Service) SchedulerDemand(ctx context.Context, name string) (map[string]
 	case i < 0:
 		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "the resource demand metrics are not available yet").WithHint("try again in a second")
 	case pools[i].Silent:
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "cannot compute the resource demand metrics: a partition is not responding").WithHint("run flowcli network")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "cannot compute the resource demand metrics: a node that stores calls is not responding").WithHint("run flowcli network to check for nodes that are down")
 	}
 	return maps.Clone(pools[i].Demand), nil
 }
@@ -78,7 +78,7 @@ func (s *Service) latestDemand(ctx context.Context, check func(kv.View) error) (
 		report, err = s.Demand(bounded)
 	}
 	if err != nil && rpc.TimedOut(ctx, bounded) {
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "", "the Raft leader for the network's metadata is not responding").WithHint("run flowcli network")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "", "the node that computes the resource demand metrics is not responding").WithHint("run flowcli network to check for nodes that are down")
 	}
 	return report, err
 }

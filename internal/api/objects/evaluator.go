@@ -30,7 +30,7 @@ func (o *Service) Evaluator(ctx context.Context) (messages.GroupID, error) {
 		return 0, rpc.Annotate(ctx, err, "create", "the expression evaluator")
 	}
 	if sent == nil || !o.acks.wait(ctx, position, []*messages.Deliveries{sent}) { // another request may have created it a moment ago
-		return 0, messages.Errorf(messages.Unavailable, "create", "the expression evaluator", "the expression evaluator is not ready: its partition has not responded yet").WithHint("retry with the same key")
+		return 0, messages.Errorf(messages.Unavailable, "create", "the expression evaluator", "the network is not ready to evaluate workflow expressions yet").WithHint("retry with the same idempotency key")
 	}
 	o.evaluator.Store(sent.To)
 	return messages.GroupID(sent.To), nil
@@ -91,7 +91,7 @@ func (o *Service) checkBuiltin(ctx context.Context, p *messages.Processor) error
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
 		if level := model.FeatureLevel(view); level < messages.LevelExpressions {
 			return messages.Errorf(messages.Conflict, "use", p.Gitrepo, "upgrade required: the network is at feature level %d, but built-in functions need level %d", level, messages.LevelExpressions).
-				WithHint("the feature level rises after all nodes are upgraded; see `flowcli network`")
+				WithHint("upgrade all nodes, then run `flowcli upgrade finish`")
 		}
 		return nil
 	})

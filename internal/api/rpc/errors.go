@@ -184,7 +184,7 @@ func Annotate(ctx context.Context, err error, op, subject string) error {
 		return fmt.Errorf("%s %s: %w", op, subject, err)
 	case errors.Is(err, context.DeadlineExceeded):
 		return messages.Errorf(messages.Unavailable, op, subject, "the network did not respond in time").
-			WithHint("check `flowcli network` for Raft groups without a leader; it is safe to retry with the same key")
+			WithHint("run `flowcli network` to check for nodes that are down; it is safe to retry with the same idempotency key")
 	default:
 		return fmt.Errorf("%s %s: %w", op, subject, err)
 	}

@@ -140,7 +140,7 @@ func checkReadmission(ctx *apply.Context, k *socket.Socket, a *messages.Arrival,
 	switch {
 	case len(inputs) > 0:
 	case a.Input != "" || a.Argument != "":
-		return messages.Errorf(messages.Conflict, opRedrive, subject, "cannot retry the message: socket %s no longer collects its arguments from plugs", k.Config.Name).
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "cannot retry the message: it supplies only one argument, and socket %s no longer combines arguments from several sources", k.Config.Name).
 			WithHint("add the socket's incoming plugs again, or send all arguments with `flowcli task run`")
 	default:
 		return calls.CheckCapacity(ctx, k, 1, call.Size(gate.Single(a.Argument, value)))
@@ -148,7 +148,7 @@ func checkReadmission(ctx *apply.Context, k *socket.Socket, a *messages.Arrival,
 	in, ok := gates.InputFor(k, inputs, a.Plug, a.Argument)
 	if !ok {
 		return messages.Errorf(messages.Conflict, opRedrive, subject, "cannot retry the message: socket %s no longer has an input for %s", k.Config.Name, inputName(a)).
-			WithHint("the gate's inputs are: %s", gate.Shown(inputs))
+			WithHint("the socket's inputs are: %s", gate.Shown(inputs))
 	}
 	return gates.CheckInput(opRedrive, k, in)
 }

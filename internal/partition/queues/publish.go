@@ -73,7 +73,7 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish) (*socke
 	if total := m.Arguments.Inline() * len(takers); total > messages.MaxFanOut {
 		return nil, nil, messages.Errorf(messages.Invalid, opPublish, "queue "+config.Name,
 			"the message is too large to publish to %d sockets: %d bytes in total (limit %d)", len(takers), total, messages.MaxFanOut).
-			WithHint("send fewer arguments: a large argument is sent by reference, but many small ones are copied")
+			WithHint("combine small arguments into one large argument, which is not copied for each socket")
 	}
 	q, size := ctx.MustSocket(m.Queue), call.Size(m.Arguments)
 	for _, t := range takers {

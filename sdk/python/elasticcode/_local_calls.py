@@ -165,7 +165,7 @@ class Scheduler:
     def answer(self, call: LocalCall, event: str, answer: Json) -> None:
         with self._lock:
             if call.outcome is not None or not is_durable(call.function):
-                raise Refused(f"call {call.id} {'is not durable' if call.outcome is None else 'has completed'}, so it cannot receive an answer to an event")
+                raise Refused(f"call {call.id} {'is not durable' if call.outcome is None else 'has completed'}, so it cannot receive events")
             call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, **answer})
             self._offer(call)
             self._drain(len(self._running))
