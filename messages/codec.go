@@ -19,7 +19,7 @@ func (c Codec) Marshal(m any) ([]byte, error) { return c.MarshalAppend(nil, m) }
 func (Codec) MarshalAppend(b []byte, m any) ([]byte, error) {
 	told, ok := m.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("cannot encode %T: not a protobuf message", m)
+		return nil, fmt.Errorf("internal error: cannot encode %T: not a protobuf message", m)
 	}
 	return Append(b, told)
 }
@@ -27,7 +27,7 @@ func (Codec) MarshalAppend(b []byte, m any) ([]byte, error) {
 func (Codec) Unmarshal(b []byte, m any) error {
 	into, ok := m.(proto.Message)
 	if !ok {
-		return fmt.Errorf("cannot decode %T: not a protobuf message", m)
+		return fmt.Errorf("internal error: cannot decode %T: not a protobuf message", m)
 	}
 	if err := Decode(b, into); err != nil {
 		return fmt.Errorf("decode %T: %w", m, err)

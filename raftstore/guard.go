@@ -76,7 +76,7 @@ func (g *guard) reconcile(m marker) error {
 		return nil
 	}
 	if first > m.index+1 {
-		return fmt.Errorf("log entries are missing: the log starts at entry %d, but the snapshot ends at entry %d: %w", first, m.index, ErrLostState)
+		return fmt.Errorf("corrupt data: Raft log entries are missing: the log starts at entry %d, but the snapshot ends at entry %d: %w", first, m.index, ErrLostState)
 	}
 	keep := last >= m.index
 	if keep && first <= m.index {

@@ -95,7 +95,7 @@ func (k *sink) keep() error {
 	defer f.Close()
 	h, err := verifyStream(f)
 	if err == nil && (h.applied != k.m.index || h.term != k.m.term) {
-		err = fmt.Errorf("snapshot does not match its metadata: it contains the state at entry %d of term %d: %w", h.applied, h.term, ErrCorrupt)
+		err = fmt.Errorf("corrupt data: the snapshot (Raft index %d, term %d) does not match its metadata: %w", h.applied, h.term, ErrCorrupt)
 	}
 	return err
 }

@@ -78,7 +78,7 @@ func NewPartition(s *actors.System, config PartitionConfig) (*Partition, error) 
 	pid, err := s.Spawn(actors.PartitionName(config.ID), func() actor.Actor { return &leader{Partition: p} }, actor.WithSupervisor(s.CursorStrategy))
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("cannot start actor of partition %d: %w", config.ID, err)
+		return nil, fmt.Errorf("cannot start serving partition %d: %w", config.ID, err)
 	}
 	p.pid = pid
 	return p, nil

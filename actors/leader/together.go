@@ -163,7 +163,7 @@ func (a *awaited) giveUp(op string, why func(string, messages.CallID) error) {
 	defer a.of.mu.Unlock()
 	err := why(op, a.id)
 	if a.accepted == nil && errors.Is(err, messages.Deadline) {
-		err = messages.Errorf(messages.Deadline, op, a.id.String(), "the request timed out; the outcome is unknown").WithHint("retry with the same key")
+		err = messages.Errorf(messages.Deadline, op, a.id.String(), "the request timed out; the outcome is unknown").WithHint("retry with the same idempotency key")
 	}
 	a.finish(a.accepted, err)
 }

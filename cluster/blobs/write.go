@@ -209,7 +209,7 @@ func (s *Service) transfer(ctx context.Context, t Topology, group messages.Group
 }
 
 func moved(r messages.Reference) error {
-	return messages.Errorf(messages.Unavailable, "store blob", subject(r), "the blob was assigned to other servers while it was being written").WithHint("try again")
+	return messages.Errorf(messages.Unavailable, "store blob", subject(r), "the upload was interrupted because data is being moved between servers").WithHint("try again")
 }
 
 // seal seals the pending placements of the writes that succeeded. A later placement is as good, unless

@@ -13,7 +13,7 @@ func newAddArgument(c *cli, t thing) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.name + " [NAME]",
 		Aliases: []string{t.plural},
-		Short:   "Choose which function argument receives a plug's values",
+		Short:   "Choose which argument receives the results that another function sends through a plug",
 		Long: `Connect a plug to an argument of its target function. This is the same as
 "flowcli update plug --argument".
 

@@ -82,7 +82,7 @@ var insertsEach = []string{"37", "42"}
 // part, quoted for their context.
 func (c *cli) suggestToBash(ctx context.Context, ask string, args []string) error {
 	if len(args) != 4 {
-		return messages.Errorf(messages.Invalid, "complete", "", "expected four arguments from bash: the completion type, the terminal width, the command line and the text to replace")
+		return messages.Errorf(messages.Invalid, "complete", "", "the bash completion script must pass four arguments; regenerate the script with: flowcli completion bash")
 	}
 	kind, width, line, replaced := args[0], args[1], args[2], args[3]
 	words, ok := bash.Words(line, c.getenv)

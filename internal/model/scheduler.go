@@ -99,7 +99,7 @@ func (c *change) deleteScheduler(op string, o *messages.Object, force bool) *mes
 	tokens := joinTokensOf(c, o)
 	if len(tokens) > 0 && !force {
 		return messages.Errorf(messages.Conflict, op, o.Name, "still used by join tokens: %s", listed(namesOf(tokens))).
-			WithHint("delete them first, or use --force to delete them and disconnect their worker nodes")
+			WithHint("delete the tokens first, or use --force, which deletes the tokens and disconnects the worker nodes that joined with them")
 	}
 	for _, token := range tokens { // in another scheduler, a token would open that scheduler's secrets
 		c.deleteJoinToken(token)

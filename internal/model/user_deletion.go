@@ -96,8 +96,8 @@ func StillActive(op string, user *messages.Object, active []*messages.Object, wo
 	add("schedules", byKind[messages.Kind_KIND_SOCKET])
 	add("sinks", byKind[messages.Kind_KIND_SINK])
 	add("workflows", workflows)
-	return messages.Errorf(messages.Conflict, op, user.Name, "cannot delete the user, who still has %s", strings.Join(parts, "; ")).
-		WithHint("--new-owner NAME transfers the user's objects. --force cancels the workflows and, without a new owner, "+
+	return messages.Errorf(messages.Conflict, op, user.Name, "the user still has %s", strings.Join(parts, "; ")).
+		WithHint("--new-owner NAME transfers the user's objects. --force cancels the workflows. Without --new-owner, --force also "+
 			"deletes the plugs and sinks and pauses the schedules. To block logins now: flowcli update user %s --enabled false", user.Name)
 }
 

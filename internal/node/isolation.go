@@ -107,8 +107,8 @@ func (s sources) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		e.Apart = true
 		return e, err
 	case (s.isolation == model.IsolationUnable || s.isolation == model.IsolationSpace) && p.Apart:
-		return messages.Environment{}, messages.Errorf(messages.Unavailable, "prepare", p.Module, "the processor requires isolation, but this node cannot isolate functions from its files and keys").
-			WithHint("start the node as root, or with --isolation none")
+		return messages.Environment{}, messages.Errorf(messages.Unavailable, "prepare", p.Module, "this code must run without access to the node's files and keys, but this node cannot isolate it").
+			WithHint("start the node as root, or with --isolation none if you trust all deployed code")
 	}
 	return s.Source.Prepare(ctx, p, progress)
 }

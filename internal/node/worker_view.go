@@ -47,7 +47,7 @@ func (s *workerService) View(ctx context.Context, from peer.Worker, q *messages.
 			return nil, ctx.Err()
 		case <-timeout.C:
 			if view.Version < q.Version {
-				return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "the server's configuration is out of date: the worker node already has a newer version")
+				return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "this server has not received the latest configuration yet; try again")
 			}
 			return &messages.WorkerView{Version: view.Version, Digest: view.Digest}, nil
 		}
@@ -56,7 +56,7 @@ func (s *workerService) View(ctx context.Context, from peer.Worker, q *messages.
 
 func (s *workerService) currentView(from peer.Worker, q *messages.WorkerViewRequest) (v *messages.WorkerView, err error) {
 	if meta := s.replicas.get(messages.Meta); s.stopping.Err() != nil || meta == nil || !meta.Current() || s.age() > 0 {
-		return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "the server is starting or stopping, or cannot reach the Raft leader for the network's metadata")
+		return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "this server is not ready: it is starting, stopping or out of contact with the Raft leader; try again")
 	}
 	epoch := s.identity.Epoch()
 	err = s.Read(messages.Meta, func(view kv.View, applied uint64) error {

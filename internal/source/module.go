@@ -223,7 +223,7 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		}
 	}
 	if err := json.Unmarshal(out, &found); err != nil {
-		return nil, "", messages.Errorf(messages.Unavailable, "read module", m.name, "%v", errors.Join(errors.New("cannot list the module's functions: the inspection script printed invalid JSON"), err))
+		return nil, "", messages.Errorf(messages.Unavailable, "read module", m.name, "%v", errors.Join(errors.New("internal error: the list of the module's functions is not valid JSON"), err))
 	}
 	for _, f := range found.Functions {
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook}

@@ -65,7 +65,7 @@ func inOtherLanguage(tree *object.Tree, name, base string, all []string) (module
 	case 0:
 		if _, err := tree.Tree(base); err == nil {
 			return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module, and the folder %s contains no executable file", base).
-				WithHint("to run programs, use git update-index --chmod=+x FILE and commit; available modules: %s", list(name, slices.Compact(names)))
+				WithHint("to deploy the folder's scripts, make them executable with `git update-index --chmod=+x FILE` and commit; available modules: %s", list(name, slices.Compact(names)))
 		}
 		return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module").
 			WithHint("available: %s", list(name, slices.Compact(names)))

@@ -253,7 +253,7 @@ func (n nodeInstall) checkSiblings(dir string) error {
 			}
 			return messages.Errorf(messages.Invalid, installing, n.checkout.module.name, "%s requires %s %q, but %s would install that package from the registry instead of using the workspace member in %s",
 				path.Join(s.from.folder, manifestFile), s.on.Name, s.spec, manager, s.on.folder).
-				WithHint("list both packages in the workspace, require %s, and update the lock file", remedy)
+				WithHint("add both packages to the workspace, set the dependency's version to %s, and update the lock file", remedy)
 		}
 	}
 	return nil

@@ -100,7 +100,7 @@ func (s Socket) Segment(size int, tuples ...any) *Part {
 		err = fmt.Errorf("invalid size %d: the segment size must be at least 1", size)
 	}
 	if err == nil && tuples == nil { // an empty slice is an empty list of tuples
-		err = errors.New("a segment needs an explicit list of tuples; to use the previous step's result as the list, use Map with Spread")
+		err = errors.New("no argument tuples were passed to Segment; to take them from the previous step's result, use Map with the Spread option")
 	}
 	if err != nil {
 		p.err = err
@@ -213,7 +213,7 @@ func members(parts []*Part) []*Part {
 	own := make([]*Part, len(parts))
 	for i, p := range parts {
 		if p == nil {
-			p = &Part{err: errors.New("the workflow part is missing")}
+			p = &Part{err: errors.New("a step of the workflow is nil")}
 		}
 		part := *p
 		own[i] = &part

@@ -57,7 +57,7 @@ func open(dir string, create bool, files types.VFS) (w *wal.WAL, err error) {
 			return nil, err
 		}
 	} else if _, err := os.Stat(filepath.Join(dir, metadb.FileName)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cannot open %s: segment list is missing: %w", dir, raftstore.ErrCorrupt)
+		return nil, fmt.Errorf("cannot open %s: the index of the Raft log files is missing: %w", dir, raftstore.ErrCorrupt)
 	}
 	defer func() {
 		if p := recover(); p != nil {

@@ -71,7 +71,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request) error {
 		return s.serveDelete(w, r, id)
 	}
 	return messages.Errorf(messages.Invalid, "serve blob", "", "method %s is not allowed on this path", r.Method).
-		WithHint("upload with POST %s, and use GET or DELETE on the URL in a handle", messages.BlobPath)
+		WithHint("upload with POST %s, and use GET or DELETE on the URL that the upload returns", messages.BlobPath)
 }
 
 // WriteError responds with an error in the form of a unary Connect error.

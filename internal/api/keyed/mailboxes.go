@@ -97,8 +97,8 @@ func (s *Mailboxes) socket(ctx context.Context, op, name string) (o *messages.Ob
 			return refusal
 		}
 		if socket := o.GetSocket(); !socket.Keyed() && !socket.Kind.Method() && (!socket.Ordered || !socket.Kind.Durable()) {
-			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "the socket does not group its calls by key, so it has no keyed mailboxes").
-				WithHint("set a mailbox key with `flowcli update socket %s --per ARGUMENT`", o.Name)
+			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "this function's calls all share one mailbox, instead of one mailbox per key").
+				WithHint("to queue calls separately for each value of an argument, run `flowcli update socket %s --per ARGUMENT`", o.Name)
 		}
 		return nil
 	})

@@ -76,7 +76,7 @@ func (a *largeArguments) stow(ctx context.Context) error {
 // the client that the call has already run.
 func rejectLostBlob(err error) error {
 	if lost, ok := errors.AsType[*messages.Error](err); ok && errors.Is(err, messages.Gone) {
-		return messages.Errorf(messages.Invalid, "", "", "an argument refers to lost data: %s", lost.Reason).WithHint("upload the data again")
+		return messages.Errorf(messages.Invalid, "", "", "the data uploaded for an argument is no longer available: %s", lost.Reason).WithHint("upload the data again")
 	}
 	return err
 }

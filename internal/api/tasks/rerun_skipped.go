@@ -47,7 +47,7 @@ func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *
 			from = n
 		}
 	}
-	return messages.Errorf(messages.Conflict, op, subject, "cannot rerun: the previous run started at part %s, so part %s never ran and its result is missing",
+	return messages.Errorf(messages.Conflict, op, subject, "the previous run started at part %s and skipped part %s, whose result is now needed",
 		tree.PathOf(parts, began), tree.PathOf(parts, unasked[0])).
 		WithHint("choose a starting part: --from %s runs that part and everything after it, and --from root runs the whole workflow", tree.PathOf(parts, from))
 }

@@ -224,7 +224,7 @@ func extractLarge(level uint32, start *messages.StartWorkflow) ([]messages.Large
 	}
 	// In protobuf, a length can contain the mark of a stored handle, and a name can supply the rest.
 	if named := messages.Distinct(messages.BlobsIn(start.Call.Arguments.Positional[0])); len(messages.Distinct(append(messages.BlobsIn(packed), named...))) > len(named) {
-		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "the workflow definition contains a long name or number that resembles a blob handle")
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "a long name or number in the workflow would be mistaken for a reference to uploaded data; shorten or change it")
 	}
 	start.Parts, start.Packed = nil, packed
 	return append(large, messages.TakeApart(level, append(valuesOf(start), &start.Packed), messages.MaxInline)...), nil

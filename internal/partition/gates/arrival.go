@@ -149,17 +149,17 @@ func await(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.
 	subject := "socket " + k.Config.Name
 	inputs := gate.Inputs(k.Config)
 	if len(inputs) == 0 {
-		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "cannot send a single argument: no plugs are connected to the socket's arguments, so it has no gate to collect them").
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "this function is not set up to receive its arguments separately").
 			WithHint("send all arguments with --data")
 	}
 	if len(e.Arguments.GetNamed()) != 1 || len(e.Arguments.GetPositional()) != 0 {
-		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "when a call's arguments are sent separately, each message must contain exactly one named argument")
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "to send a function's arguments separately, pass exactly one named argument in each request")
 	}
 	named := e.Arguments.Named[0]
 	in, ok := gate.ForName(inputs, named.Name)
 	if !ok {
-		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "the socket's gate has no input named %s", named.Name).
-			WithHint("the gate's inputs are: %s", gate.Shown(inputs))
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "the function has no argument %s that can be sent separately", named.Name).
+			WithHint("the function waits for: %s", gate.Shown(inputs))
 	}
 	if refusal := CheckInput(calls.OpRun, k, in); refusal != nil {
 		return nil, refusal
@@ -208,9 +208,9 @@ func CheckInput(op string, k *socket.Socket, in gate.Input) *messages.Error {
 	if held < gate.Limit(k.Config) {
 		return nil
 	}
-	refusal := messages.Errorf(messages.Exhausted, op, "socket "+k.Config.Name, "the gate is full: too many values for input %s are waiting for the function's other arguments (limit %d)", in.Shown(), held)
+	refusal := messages.Errorf(messages.Exhausted, op, "socket "+k.Config.Name, "too many values for %s are already waiting for the function's other arguments (limit %d)", in.Shown(), held)
 	refusal.RetryAfter = apply.FullRetry
-	return refusal.WithHint("send values to the gate's other inputs first")
+	return refusal.WithHint("send the other arguments first")
 }
 
 // Cancel removes an arrival from its gate. If the arrival has already joined a call, nothing

@@ -69,7 +69,7 @@ func Edit(ctx *apply.Context, c *messages.EditDead) (*messages.Reply, *messages.
 		arguments = messages.Only(c.Value)
 	} else {
 		if c.Arguments == nil {
-			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "missing arguments: this dead letter is a function call, so it needs arguments instead of a single value")
+			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "missing arguments: to edit a failed call, pass the function's arguments instead of a message value")
 		}
 		with = call.EncodeArguments(c.Arguments)
 	}

@@ -26,7 +26,7 @@ _METHODS_CANNOT_WAIT = (
 def submit(transaction: Transaction, request: Mapping[str, Any], data: str | None) -> Child[Any]:
     """Adds a call or workflow, given as the fields of a RunRequest, to a transaction."""
     if "key" in request:
-        raise Refused("an actor method or durable function cannot choose a key for a call; no idempotency key is needed, because each submit() creates exactly one call")
+        raise Refused("cannot set an idempotency key inside an actor method or durable function; remove key=, because calls submitted there are never duplicated")
     if request.get("tags"):
         raise Refused("tags cannot be set on calls submitted from an actor method or durable function; find these calls by their tracking ID")
     if "tracking" in request:

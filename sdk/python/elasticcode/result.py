@@ -47,7 +47,7 @@ class Result(Generic[R]):
 
     def __init__(self, id: str = "", *, key: str | None = None, socket: str | Callable[..., Any] | None = None, network: _client.Network | None = None) -> None:
         if key is not None and id or key is None and socket is not None:
-            raise Refused("pass either a call's ID or key=, but not both; socket= can only be used with key=")
+            raise Refused("these arguments cannot be combined: use Result(ID), Result(key=KEY) or Result(key=KEY, socket=SOCKET)")
         if key is not None:
             id = _find(network or _client.current(), str(key), socket)
         if not id:
@@ -368,7 +368,7 @@ class Result(Generic[R]):
         until, pause = None if timeout is None else time.monotonic() + _time.seconds(timeout), 0.01
         while event not in self.awaits:
             if until is not None and time.monotonic() >= until:
-                raise Timeout(f"workflow {self.id} has not reached the event {event} in time, and is still running")
+                raise Timeout(f"workflow {self.id} has not reached the event {event} within the timeout of wait_for(); the workflow is still running")
             try:
                 if self._local() and not self.done():  # waiting for the end would let the event time out
                     self._ask(_client.NEXT_TIMER, {"id": self.id})
@@ -388,7 +388,7 @@ class Result(Generic[R]):
         until it is. If several parts of the workflow are waiting for the event, `path` selects one.
         """
         if not isinstance(event, str):
-            raise Refused(f"pass the event name first, then the value: answer(NAME, {event!r}); this Result's `awaits` attribute lists the event names")
+            raise Refused(f"pass the event name first, then the value: answer(NAME, {event!r}); to list the event names, print result.awaits")
         with _values.uploaded(value, self._group.network or _client.current()) as data:
             self._answer(event, path, data=data)
 
@@ -475,7 +475,7 @@ class Result(Generic[R]):
 def _forbid_in_durable() -> None:
     running = _scope.current.get()
     if running is not None and running.durable:
-        raise Refused("a durable function can only use the Results of its own submit() calls; use other Results in a separate task")
+        raise Refused("a @durable function can only access calls that it submitted itself; move this code to an ordinary task and call that task")
 
 
 def _find(network: _client.Network, key: str, socket: Any) -> str:

@@ -91,11 +91,13 @@ def document(part: Part) -> dict[str, Any]:
             f"{part.__qualname__} is a lambda or a nested function, so it exists only in this process; nodes can only run top-level functions of a module in a repository"
         )
     if isinstance(part, str) and re.fullmatch(r"[^\W\d][\w-]*(\.[^\W\d][\w-]*)+", part):
-        raise Refused(f"{part!r} is a string, not a workflow part; if it names a socket, write Socket({part!r}); if it is the result of socket(…), write socket.step(…) instead")
+        raise Refused(
+            f"{part!r} is a string, not a workflow part; to run the function with this name, write Socket({part!r}). If you called socket(…) and it returned this string, write socket.step(…) instead"
+        )
     if isinstance(part, (list, tuple)) and any(isinstance(member, (Tree, Sockets)) for member in part):
         raise Refused(f"{part!r} is a list, not a workflow part: write parallel([…]) to run its items concurrently, or pipeline([…]) to run them in order")
     if inspect.isfunction(part):
-        raise Refused(f"{part.__name__} is a local function, not a workflow part: write Socket({part.__name__})")
+        raise Refused(f"{part.__name__} is a plain Python function; to use it in a workflow, write Socket({part.__name__})")
     raise Refused(f"{part!r} is a value, not a workflow part; calling socket(…) runs the function immediately, so to create a step, write socket.step(…) instead")
 
 
@@ -264,7 +266,7 @@ class Wait(Tree[Any]):
     def __await__(self) -> Generator[Any, None, Any]:
         running, fields = _scope.current.get(), self.document
         if running is None or not running.durable:
-            raise TypeError("only a @durable function can await sleep() and event() directly; in other code, call .submit() on them and await the result")
+            raise TypeError("only a @durable function can await sleep() and event() directly; elsewhere, write `await sleep(…).submit()` or `await event(…).submit()`")
         execution = cast("Execution", running)
         line = execution.loop.line() or self._line
         if "sleep" in fields:

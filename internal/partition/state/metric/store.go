@@ -183,14 +183,14 @@ func (s *Store) Check(view kv.View, heads map[uint32]*Head) error {
 		series, tier, start := parseKey(k)
 		row.read(&codec.Reader{What: "row of metrics", Rest: value})
 		if row.Start != start || row.Length != lengths[tier] || start%row.Length != 0 || row.Empty() || row.Duration.Count > row.Succeeded+row.Failed {
-			errs = append(errs, fmt.Errorf("series %d has an invalid row in tier %d at %d: %+v", series, tier, start, row))
+			errs = append(errs, fmt.Errorf("corrupt data: metric series %d has an invalid row (tier %d, time %d): %+v", series, tier, start, row))
 		}
 		if h := heads[series]; h != nil && h.Started() && start >= h.Open.Start {
-			errs = append(errs, fmt.Errorf("metric series %d is out of order: its completed interval at %d is not before its current interval at %d", series, start, h.Open.Start))
+			errs = append(errs, fmt.Errorf("corrupt data: metric series %d is out of order: time %d should be before time %d", series, start, h.Open.Start))
 		}
 	}
 	if size != s.Bytes {
-		errs = append(errs, fmt.Errorf("the recorded size of the metrics is %d bytes, but the actual size is %d", s.Bytes, size))
+		errs = append(errs, fmt.Errorf("corrupt data: the recorded size of the metrics is %d bytes, but the actual size is %d", s.Bytes, size))
 	}
 	return errors.Join(errs...)
 }
