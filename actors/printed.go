@@ -24,7 +24,7 @@ func (s *System) Printed(ctx context.Context, node messages.NodeID, q *messages.
 	}
 	printed, ok := answer.(*messages.PrintedAnswer)
 	if !ok {
-		return nil, messages.Errorf(messages.Unavailable, "get call output", string(node), "unexpected response of type %T", answer)
+		return nil, messages.Errorf(messages.Unavailable, "get call output", string(node), "internal error: unexpected response of type %T", answer)
 	}
 	return printed, nil
 }

@@ -45,7 +45,7 @@ func (r *Router) route(ctx context.Context, t task, try func(ctx context.Context
 	for {
 		to, ok := search.next()
 		if !ok {
-			last = messages.Errorf(messages.Unavailable, t.op, t.subject(), "cannot route the request: no known node has a replica of the Raft group")
+			last = messages.Errorf(messages.Unavailable, t.op, t.subject(), "cannot route the request: this node does not know which nodes store the data; check that the other nodes are up, and try again")
 		} else if last = tryFor(ctx, t, to, try); last == nil {
 			if !t.any {
 				r.leaders.set(t.group, to)

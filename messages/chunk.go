@@ -38,14 +38,14 @@ func (r Reference) AppendChunk(text, chunk []byte, index uint32) ([]byte, error)
 		return append(text, chunk...), nil
 	}
 	if n, err := s2.DecodedLen(chunk); err != nil || n != size {
-		return text, fmt.Errorf("cannot unpack chunk %d of value %x: the chunk does not have the expected %d bytes", index, r.Hash, size)
+		return text, fmt.Errorf("corrupt data: chunk %d of value %x does not have the expected %d bytes", index, r.Hash, size)
 	}
 	if cap(text)-len(text) < size {
 		text = append(make([]byte, 0, max(int(r.Size), len(text)+size)), text...)
 	}
 	whole, err := s2.Decode(text[len(text):len(text)+size:len(text)+size], chunk)
 	if err != nil {
-		return text, fmt.Errorf("cannot unpack chunk %d of value %x: %w", index, r.Hash, err)
+		return text, fmt.Errorf("corrupt data: cannot unpack chunk %d of value %x: %w", index, r.Hash, err)
 	}
 	return text[:len(text)+len(whole)], nil
 }

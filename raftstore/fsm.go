@@ -132,7 +132,7 @@ func (a *applier) commands(at *record, l *raft.Log) (results []messages.Result, 
 	at.time = max(at.time, entry.Time)
 	results, err = a.machine.ApplyEntry(a.state.begin(l.Index), l.Index, at.time, entry.Commands)
 	if err == nil && len(results) != len(entry.Commands) {
-		err = fmt.Errorf("state machine was given %d commands but returned %d results", len(entry.Commands), len(results))
+		err = fmt.Errorf("internal error: the state machine was given %d commands but returned %d results", len(entry.Commands), len(results))
 	}
 	return results, err
 }

@@ -107,7 +107,7 @@ func (l *List) credential(ctx context.Context, from peer.Worker, q *messages.Wor
 	// An outdated replica could return a secret's previous value.
 	if err := s.Read(messages.Meta, func(_ kv.View, applied uint64) error {
 		if applied < q.Version {
-			return messages.Errorf(messages.Unavailable, "get credentials", "", "this server's copy of the network's configuration is out of date: it has not reached version %d yet", q.Version)
+			return messages.Errorf(messages.Unavailable, "get credentials", "", "this server has not received the latest configuration (version %d) yet; try again in a moment", q.Version)
 		}
 		return nil
 	}); err != nil {

@@ -62,7 +62,7 @@ func (d *Directory) Met() (*Met, error) {
 		err = json.Unmarshal(b, &m.last)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the saved restart counters of other nodes: %w", err)
+		return nil, fmt.Errorf("cannot read the file in which this node tracks restarts of other nodes: %w", err)
 	}
 	return m, nil
 }
@@ -95,7 +95,7 @@ func (m *Met) Meet(node messages.NodeID, now Start) (bool, error) {
 	}
 	if err := m.save(); err != nil {
 		delete(m.last, node)
-		return false, fmt.Errorf("cannot save the restart counter of node %s: %w", node, err)
+		return false, fmt.Errorf("cannot write the file in which this node tracks restarts of node %s: %w", node, err)
 	}
 	return true, nil
 }

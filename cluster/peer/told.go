@@ -26,7 +26,7 @@ func (q *queue) tell(t told) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.told) >= maxTold {
-		return messages.Errorf(messages.Exhausted, "send", "", "the peer's response queue is full (%d responses)", len(q.told))
+		return messages.Errorf(messages.Exhausted, "send", "", "the connection to the other node is overloaded: %d responses are waiting to be sent", len(q.told))
 	}
 	q.told = append(q.told, t)
 	q.signal()

@@ -147,7 +147,7 @@ func (c *cli) showDead(l *messages.DeadInfo) error {
 func newDeadEdit(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "edit [ID…]",
-		Short: "Edit the arguments to use when dead letters are retried",
+		Short: "Edit the arguments of dead letters before you retry them",
 		Long: `Edit the arguments to use when dead letters (failed calls) are retried with
 "flowcli dead redrive". The records of the original calls are not changed.
 

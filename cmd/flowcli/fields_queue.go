@@ -2,7 +2,7 @@ package main
 
 var queueFields = []field{
 	{path: "queue.qtype", long: "type", short: "t", form: asChoice, choices: []string{"topic", "direct", "fanout"}, initial: "direct",
-		usage: "how published messages are routed: \"direct\" sends to sockets whose --binding equals the routing key, \"fanout\" sends to every socket, and \"topic\" sends to sockets whose --binding pattern matches the routing key (default direct)"},
+		usage: "how messages are routed, as in a RabbitMQ exchange: \"direct\" (by exact routing key), \"topic\" (by pattern) or \"fanout\" (to every socket). Set each socket's key or pattern with --binding (default direct)"},
 	{path: "queue.durable", long: "durable", form: asBoolean, initial: "true", usage: "accepted, but has no effect: calls are always durable"},
 	{path: "queue.reliable", long: "reliable", form: asBoolean, initial: "true", usage: "accepted, but has no effect: the network always confirms that it has stored a call"},
 	{path: "queue.auto_delete", long: "auto-delete", form: asBoolean, usage: "delete the queue when its last socket is deleted (default false)"},

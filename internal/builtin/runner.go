@@ -77,7 +77,7 @@ func serve(ctx context.Context, l link, configured func(source string)) error {
 	}
 	var s settings
 	if hello.kind != frameHello || json.Unmarshal(hello.body, &s) != nil {
-		return errors.New("the node sent an invalid handshake to the built-in worker")
+		return errors.New("internal error: the node sent an invalid handshake to the built-in worker")
 	}
 	if r.functions, err = open(s); err != nil {
 		return fmt.Errorf("%s%s: %w", messages.BuiltinPrefix, s.Source, err)

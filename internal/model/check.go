@@ -19,14 +19,14 @@ func Check(view kv.View) error {
 	id, partitions, founded := Network(view)
 	if !founded {
 		if below := keysBelow(view, []byte("m/")); len(below) > 0 {
-			return fmt.Errorf("invalid metadata: no network has been created, but the key m/%s exists", below[0])
+			return fmt.Errorf("corrupt data: no network has been created, but the key m/%s exists", below[0])
 		}
 		return nil
 	}
 	k := checker{view: view, partitions: partitions}
 	for _, check := range []func() error{k.objects, k.names, k.referrers, k.placed, k.stagings, k.histories, k.groups, k.removed, k.configurations, k.disappearances, k.levels, k.bindings, k.counts, k.expiries, k.storedRepositories, k.apps, k.workerNodes, k.indexes, k.targets} {
 		if err := check(); err != nil {
-			return fmt.Errorf("invalid metadata in network %s: %w", id, err)
+			return fmt.Errorf("corrupt data: the stored configuration of network %s is inconsistent: %w", id, err)
 		}
 	}
 	return nil

@@ -33,9 +33,9 @@ func (machine Machine) Apply(tx kv.Tx, index uint64, now int64, command messages
 	refusal, known := c.apply(m)
 	switch {
 	case !known && command.Type <= lastPartitionCommand:
-		return messages.Refused(messages.Errorf(messages.Invalid, "apply command", "", "misrouted command: %T is a command for partitions, but was sent to the metadata Raft group", m)), nil
+		return messages.Refused(messages.Errorf(messages.Invalid, "apply command", "", "internal error: %T is a command for partitions, but was sent to the metadata Raft group", m)), nil
 	case !known:
-		return messages.Result{}, fmt.Errorf("cannot apply command: unknown metadata command %T", m)
+		return messages.Result{}, fmt.Errorf("internal error: unknown metadata command %T", m)
 	case refusal != nil:
 		return messages.Refused(refusal), nil
 	}
@@ -60,7 +60,7 @@ func (machine Machine) delivered(tx kv.Tx, index uint64, now int64, m *messages.
 
 func (machine Machine) deliveredOne(tx kv.Tx, index uint64, now int64, from messages.GroupID, m outbox.Message) (messages.Result, error) {
 	if m.Command.Type == messages.CommandDeliver {
-		return messages.Refused(messages.Errorf(messages.Invalid, "deliver", "", "invalid message between Raft groups: deliveries cannot be nested")), nil
+		return messages.Refused(messages.Errorf(messages.Invalid, "deliver", "", "internal error: messages between Raft groups cannot be nested")), nil
 	}
 	fresh, err := outbox.Accept(tx, from, m.Seq)
 	if err != nil {

@@ -127,7 +127,7 @@ func Accept(tx kv.Tx, from messages.GroupID, seq uint64) (fresh bool, err error)
 		return false, nil
 	}
 	if seq != applied+1 {
-		return false, fmt.Errorf("message %d from Raft group %d is out of sequence: the last applied message is %d", seq, from, applied)
+		return false, fmt.Errorf("internal error: message %d from Raft group %d is out of sequence: the last applied message is %d", seq, from, applied)
 	}
 	setNumber(tx, group(in, from), seq)
 	return true, nil

@@ -105,7 +105,7 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 	case "cancel":
 		r.Kind = messages.RequestKind_REQUEST_CANCEL
 	default:
-		return nil, fmt.Errorf("unknown request kind %.40q", f.Kind)
+		return nil, fmt.Errorf("internal error: the worker sent an unknown request kind %.40q", f.Kind)
 	}
 	if f.Digest != "" {
 		if r.Digest, err = hex.DecodeString(f.Digest); err != nil {
@@ -128,7 +128,7 @@ func decodeArguments(list []json.RawMessage) (a *messages.Arguments, err error) 
 	}
 	if string(list[last]) != "{}" {
 		if a.Named, err = routed(list[last]); err != nil {
-			return nil, errors.New("the worker sent an invalid argument list: its last item must be an object of named arguments")
+			return nil, errors.New("internal error: the worker sent an invalid argument list: its last item must be an object of named arguments")
 		}
 	}
 	return a, nil
@@ -151,7 +151,7 @@ func (d *dialogue) changes(body []byte) error {
 	defer d.mu.Unlock()
 	i := d.place(binary.BigEndian.Uint64(body))
 	if i < 0 || !d.sent[i].begun || d.sent[i].changes != nil {
-		return errors.New("protocol error: the worker sent a call's state changes twice, or while the call was not running")
+		return errors.New("internal error: the worker sent a call's state changes twice, or while the call was not running")
 	}
 	d.sent[i].changes = changes
 	return nil
@@ -168,13 +168,13 @@ func (d *dialogue) appendEvent(body []byte) (Event, error) {
 	}
 	e := Append{Checkpoint: rest[:n:n], Item: rest[n:], Wait: body[8]&appendWaits != 0}
 	if len(e.Checkpoint) > 0 && !messages.IsJSON(e.Checkpoint) || len(e.Item) > 0 && !messages.IsJSON(e.Item) {
-		return nil, errors.New("the worker sent an item or checkpoint that is not JSON")
+		return nil, errors.New("internal error: the worker sent a yielded item or checkpoint that is not JSON")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := d.place(binary.BigEndian.Uint64(body))
 	if i < 0 || !d.sent[i].begun {
-		return nil, errors.New("the worker sent an item or checkpoint for a call that was not running")
+		return nil, errors.New("internal error: the worker sent a yielded item or checkpoint for a call that was not running")
 	}
 	e.Call, e.Attempt = d.sent[i].call, d.sent[i].attempt
 	return e, nil

@@ -93,7 +93,7 @@ func (l *logins) hash(ctx context.Context, do func()) error {
 	case l.waiting <- struct{}{}:
 		defer func() { <-l.waiting }()
 	default:
-		busy := messages.Errorf(messages.Exhausted, "check password", "", "too many password checks are queued on this node (limit %d)", maxHashWaiting)
+		busy := messages.Errorf(messages.Exhausted, "check password", "", "this node is busy with too many logins (limit %d); try again in a moment", maxHashWaiting)
 		busy.RetryAfter = time.Second
 		return busy
 	}

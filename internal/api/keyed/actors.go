@@ -118,7 +118,7 @@ func (s *Actors) actor(ctx context.Context, op, name, id string, change *message
 		record := &messages.RecordEdit{Kind: c.processor.Kind, Name: c.processor.Id, Field: subjectOf(c.name, id)}
 		err = s.edit(bounded, c.processor.GetProcessor().Partition, change, record)
 		if errors.Is(err, messages.NotFound) {
-			err = messages.Errorf(messages.Conflict, op, subject, "the actor class cannot be used yet: its methods have no sockets").WithHint("run flowcli spawn, which adds a socket for each method")
+			err = messages.Errorf(messages.Conflict, op, subject, "the actor class cannot be used yet: its methods are not set up to receive calls").WithHint("deploy the class with flowcli spawn")
 		}
 	}
 	if err != nil {

@@ -26,7 +26,7 @@ func (s *Service) withoutSkipping(ctx context.Context, op string, group messages
 		reads.Go(func() error {
 			skipped, err := s.firstSkipped(readCtx, id, index)
 			if text := messages.CallIDFrom(id).String(); skipped != "" {
-				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "cannot retry this workflow from the start: that would run part %s, which an earlier rerun skipped", skipped).
+				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "cannot retry this workflow from the start: part %s was skipped on purpose in an earlier rerun, and a retry would run it", skipped).
 					WithHint("flowcli workflow rerun %s", text)).Reply
 			}
 			return err

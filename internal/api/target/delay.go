@@ -12,7 +12,7 @@ import (
 func (t *Socket) checkAccepts(op string, delay, notBefore int64) error {
 	if t.retired {
 		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the socket's function was removed from the code").
-			WithHint("the socket is kept only for unfinished durable calls that still run earlier code")
+			WithHint("restore the function and deploy again; until then, only durable functions that started before its removal can call it")
 	}
 	if delay == 0 && notBefore == 0 {
 		return nil

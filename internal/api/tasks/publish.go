@@ -141,8 +141,8 @@ func (t *Service) publishOf(ctx context.Context, m *messages.PublishRequest, key
 			return refusal
 		}
 		if size, most := args.Inline(), queue.GetQueue().MaxLengthBytes; most > 0 && int64(size) > most {
-			return messages.Errorf(messages.Invalid, opPublish, "queue "+m.Queue, "the arguments are too large for the queue: %d bytes (its mailboxes are limited to %d bytes)", size, most).
-				WithHint("store large data where the functions can read it and publish its location, or raise max_length_bytes")
+			return messages.Errorf(messages.Invalid, opPublish, "queue "+m.Queue, "the arguments are too large for the queue: %d bytes (limit %d)", size, most).
+				WithHint("raise the queue's max_length_bytes, or store the data elsewhere and publish only its location")
 		}
 		for _, taker := range takers {
 			if err := target.CheckArguments(opPublish, target.Read(view, taker.Socket), args); err != nil {

@@ -180,7 +180,7 @@ func (s *blobSet) findSealed(ctx context.Context, held []Snapshot, last []uint64
 	return nil
 }
 
-var errDropped = messages.Errorf(messages.Gone, opBackup, "", "the incremental backup needs a blob that the network no longer has").WithHint("start with a full backup")
+var errDropped = messages.Errorf(messages.Gone, opBackup, "", "a blob (a file or large binary value) was deleted before the incremental backup could copy it").WithHint("start with a full backup")
 
 // sealedBy returns the blobs that an entry seals, without their sizes, and the entry's time.
 func sealedBy(e raftstore.Entry) (refs []messages.Reference, at int64, err error) {

@@ -27,8 +27,8 @@ type Lost struct {
 func checkWithout(without []messages.GroupID, partitions int) error {
 	for _, id := range without {
 		if id == messages.Meta {
-			return messages.Errorf(messages.Invalid, "recover", "--without-partition 0", "cannot recover without group 0: it stores the network's configuration").
-				WithHint("if no copy of group 0 is left, restore a backup")
+			return messages.Errorf(messages.Invalid, "recover", "--without-partition 0", "partition 0 is required, because it stores the network's configuration").
+				WithHint("if no copy of it is left, restore a backup")
 		}
 		if int(id) > partitions {
 			return messages.Errorf(messages.Invalid, "recover", fmt.Sprint("--without-partition ", id), "no such partition: the network has only partitions 1 to %d", partitions)

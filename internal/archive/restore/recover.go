@@ -164,7 +164,7 @@ func (d disks) rebuild(dir string, self identity.Identity, o Survivors) (r Recov
 	for _, id := range b.emptied {
 		lost, err := b.writeOff(id)
 		if err != nil {
-			return r, fmt.Errorf("cannot recover without %s: %w", id.Name(), err)
+			return r, fmt.Errorf("cannot discard the data of %s (--without-partition): %w", id.Name(), err)
 		}
 		if _, found, err := d.best(id); err == nil {
 			lost.Node = found.Node
@@ -331,7 +331,7 @@ func (d disks) best(id messages.GroupID) (best *raftstore.Offline, f Found, err 
 		if id != messages.Meta {
 			hint += fmt.Sprintf("; if no copy is left, restore a backup, or give up the partition's data with --without-partition %d", id)
 		}
-		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "none of the data directories has a replica of this Raft group: %v", why).WithHint("%s", hint)
+		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "none of the data directories has a usable copy of this part of the data: %v", why).WithHint("%s", hint)
 	}
 	f.Voters = len(voters)
 	for _, disk := range d {

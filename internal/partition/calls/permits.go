@@ -150,7 +150,7 @@ func ConfigureKey(ctx *apply.Context, c *messages.ConfigureKey) (*messages.Reply
 	changes := c.Concurrency != nil || c.Rate != nil || c.GetPaused()
 	switch {
 	case !hasKeys(k) && changes:
-		return nil, messages.Errorf(messages.Invalid, op, k.String(), "the socket does not group its calls by key, so it has no keyed mailboxes").WithHint("set --per on the socket")
+		return nil, messages.Errorf(messages.Invalid, op, k.String(), "cannot limit or pause a single key, because this function's calls are not grouped by key").WithHint("to group them by an argument, set --per on the socket")
 	case len(c.Key) > messages.MaxMailboxKey:
 		return nil, messages.Errorf(messages.Invalid, op, k.String(), "the key is too long: %d bytes (limit %d)", len(c.Key), messages.MaxMailboxKey)
 	case k.Class != 0 && (c.Concurrency != nil || c.Rate != nil):

@@ -25,7 +25,7 @@ func LeaseBlobs(ctx *apply.Context, c *messages.LeaseBlobs) (*messages.Reply, *m
 	if since == RenewLease {
 		i := slices.IndexFunc(leases, func(l value.Lease) bool { return l.ID == c.Id && l.Until > ctx.Now })
 		if i < 0 {
-			return nil, messages.Errorf(messages.Conflict, "lease blobs", "", "the backup's lease has expired")
+			return nil, messages.Errorf(messages.Conflict, "lease blobs", "", "the backup was inactive for too long, so files that it needs may have been deleted; start the backup again")
 		}
 		since = leases[i].Since
 	}

@@ -31,7 +31,7 @@ def check(part: Any, functions: Functions, comes_in: bool, path: str = "") -> No
     """Raises Refused with the path of the first invalid part."""
     part = {"run": part} if isinstance(part, str) else part
     if has_expressions(part):
-        raise Refused("testing.local cannot evaluate the expressions of a workflow; use testing.node")
+        raise Refused("testing.local cannot run a workflow that contains expressions; use testing.node, which starts a real node")
     part, each = _split_list(part)
     reason = _wrong(part, path) or ("run" in part and _wrong_step(part, functions, comes_in))
     if "map" in part and "over" not in part and not comes_in:

@@ -213,7 +213,7 @@ func (c *cursor) Column(to sqlite3.Context, n int) error {
 	case nil:
 		to.ResultNull()
 	default:
-		return fmt.Errorf("column %s of %s has unsupported type %T", c.table.Columns[n].Name, c.table.Name, v)
+		return fmt.Errorf("internal error: column %s of %s has unsupported type %T", c.table.Columns[n].Name, c.table.Name, v)
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ class Results:
     def together(self, *texts: bytes) -> None:
         size = sum(map(len, texts))
         if size > self.bound:
-            raise BadResult("the call produced too much data: its result, plug values and output total %d bytes of JSON (limit %d)" % (size, self.bound))
+            raise BadResult("the call produced too much data: its result, its output and the values that it forwards to other functions add up to %d bytes of JSON (limit %d)" % (size, self.bound))
 
 
 def has_only_json_types(value: Any) -> bool:

@@ -59,7 +59,7 @@ def run_turn(attempt: Attempt, log: Any) -> Answer:
     keep = False
     try:
         if turn.get("version", 0) > VERSION:
-            raise Stall("mismatch", "cannot replay the call: its history uses version %d of the replay rules, but this node uses version %d" % (turn["version"], VERSION))
+            raise Stall("mismatch", "cannot resume the call: its history was saved in a newer format (version %d) than this node supports (version %d); upgrade this node" % (turn["version"], VERSION))
         if attempt.has_tags:
             try:
                 attempt.revive()
