@@ -35,7 +35,7 @@ func (r *Router) Calls(ctx context.Context, all []*messages.Enqueue, tell func(i
 	}
 	switch {
 	case !known:
-		unknown := messages.Errorf(messages.NotLeader, t.op, t.subject(), "cannot route the request: the Raft leader is unknown")
+		unknown := messages.Errorf(messages.NotLeader, t.op, t.subject(), "cannot route the request: the Raft leader is unknown; try again in a moment")
 		for i := range all {
 			settle(i, nil, unknown)
 		}

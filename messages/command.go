@@ -43,7 +43,7 @@ type Command struct {
 func NewCommand(m proto.Message) (Command, error) {
 	t, ok := TypeOf(m)
 	if !ok {
-		return Command{}, fmt.Errorf("cannot encode command: %T is not a command", m)
+		return Command{}, fmt.Errorf("internal error: cannot encode command: %T is not a command", m)
 	}
 	body, err := Encode(m)
 	if err != nil {
@@ -64,11 +64,11 @@ func (c Command) DecodeAfter(before proto.Message) (proto.Message, error) {
 	}
 	described := c.Type.description()
 	if described.make == nil {
-		return nil, fmt.Errorf("cannot decode command: type %d is unknown to this version", c.Type)
+		return nil, fmt.Errorf("cannot decode Raft log entry: type %d is unknown to this version; this node may need an upgrade", c.Type)
 	}
 	m := described.make()
 	if err := proto.Unmarshal(c.Body, m); err != nil {
-		return nil, fmt.Errorf("cannot decode command of type %d: %w", c.Type, err)
+		return nil, fmt.Errorf("corrupt data: cannot decode Raft log entry of type %d: %w", c.Type, err)
 	}
 	return m, nil
 }

@@ -72,7 +72,7 @@ func (v *votes) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(b) != 8 {
-		return 0, v.guard.breaks(fmt.Errorf("cannot read %s from stable store: invalid size of %d bytes: %w", key, len(b), ErrCorrupt))
+		return 0, v.guard.breaks(fmt.Errorf("corrupt data: the Raft value %s on disk has an invalid size of %d bytes: %w", key, len(b), ErrCorrupt))
 	}
 	return binary.BigEndian.Uint64(b), nil
 }

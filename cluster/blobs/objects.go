@@ -91,7 +91,7 @@ func (s *Service) CheckStore(ctx context.Context, address, secret string) error 
 	}
 	failed := func(action string, err error) error {
 		if err != nil {
-			return fmt.Errorf("cannot %s a test object: %w", action, err)
+			return fmt.Errorf("cannot %s a test object in the S3 bucket: %w", action, err)
 		}
 		return nil
 	}

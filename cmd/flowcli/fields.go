@@ -219,13 +219,13 @@ func set(object *messages.Object, path string, value pflag.Value) error {
 	for _, name := range names[:len(names)-1] {
 		step := at.Descriptor().Fields().ByName(protoreflect.Name(name))
 		if step == nil {
-			return fmt.Errorf("cannot set %s: unknown field %s", path, name)
+			return fmt.Errorf("internal error: cannot set %s: unknown field %s", path, name)
 		}
 		at = at.Mutable(step).Message()
 	}
 	last := at.Descriptor().Fields().ByName(protoreflect.Name(names[len(names)-1]))
 	if last == nil {
-		return fmt.Errorf("cannot set %s: no such field", path)
+		return fmt.Errorf("internal error: cannot set %s: no such field", path)
 	}
 	if resources, ok := value.(*resourcesValue); ok {
 		resources.setIn(at, last)

@@ -191,7 +191,7 @@ func (c *cli) secret(ctx context.Context, prompt string) (string, error) {
 	}
 	text, given, err := c.stdin(ctx)
 	if err == nil && !given {
-		err = messages.Errorf(messages.Invalid, "read "+strings.ToLower(strings.TrimSuffix(prompt, ": ")), "", "cannot read input: stdin is empty and is not a terminal")
+		err = messages.Errorf(messages.Invalid, "read "+strings.ToLower(strings.TrimSuffix(prompt, ": ")), "", "stdin is empty and is not a terminal; pipe the value in, or run the command in a terminal")
 	}
 	return strings.TrimSpace(text), err
 }

@@ -235,7 +235,7 @@ func socketOfTask(ctx context.Context, net *client.Client, task string) (string,
 	case err != nil:
 		return "", err
 	case len(sockets) == 0:
-		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "cannot list the task's calls: the task has no socket to receive calls").
+		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "the task has no socket (the address that receives its calls)").
 			WithHint("flowcli ls sockets")
 	case len(sockets) > 1:
 		return "", messages.Errorf(messages.Invalid, "list calls", "task "+task, "the task is ambiguous because it has several sockets: %v", sockets).

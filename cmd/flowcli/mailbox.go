@@ -162,7 +162,7 @@ flowcli update mailbox shop.export acme --reset`,
 		case len(args) > 2:
 			return noArguments(cmd, args[2:])
 		case len(args) < 2:
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a socket and a key are required").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a socket and a key are required; the key is a value of the socket's --per argument, such as a customer ID").
 				WithHint("to change the limits of all keys, use: flowcli update socket")
 		case *pause && *resume:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--pause and --resume cannot be used together")

@@ -53,7 +53,7 @@ func parse(text string) (f fields, err error) {
 		parts = append([]string{"0"}, parts...)
 	}
 	if len(parts) != len(six) {
-		return f, fmt.Errorf("expected five or six fields, got %d", len(parts))
+		return f, fmt.Errorf("expected five or six fields, got %d; the cron format is [SECOND] MINUTE HOUR DAY MONTH WEEKDAY", len(parts))
 	}
 	for i, into := range []*uint64{&f.second, &f.minute, &f.hour, &f.day, &f.month, &f.weekday} {
 		if *into, err = six[i].parse(parts[i]); err != nil {

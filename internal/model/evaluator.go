@@ -8,7 +8,7 @@ import (
 // checkEvaluatorName rejects any other object that would take the evaluator's name.
 func (c *change) checkEvaluatorName(op string, o *messages.Object) *messages.Error {
 	if o.Name == messages.Evaluator && !messages.IsEvaluator(o.Id) && FeatureLevel(c) >= messages.LevelExpressions {
-		return messages.Errorf(messages.Invalid, op, o.Name, "this name is reserved for the evaluator of expressions")
+		return messages.Errorf(messages.Invalid, op, o.Name, "this name is reserved for internal use; choose another name")
 	}
 	return nil
 }

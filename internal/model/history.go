@@ -66,17 +66,17 @@ func (k checker) histories() error {
 	for _, o := range all(k.view, messages.Kind_KIND_PROCESSOR) {
 		changes := history(k.view, o.Id, 0)
 		if len(changes) == 0 || len(changes) > maxChanges || changes[len(changes)-1].Status != o.Status {
-			return fmt.Errorf("the status history of processor %s is empty, is too long, or does not end with the current status %s: %v", o.Name, o.Status, changes)
+			return fmt.Errorf("corrupt data: the status history of processor %s is empty, is too long, or does not end with the current status %s: %v", o.Name, o.Status, changes)
 		}
 		for i, m := range changes {
 			if i > 0 && (m.Status == changes[i-1].Status || m.Index <= changes[i-1].Index || m.Time < changes[i-1].Time) {
-				return fmt.Errorf("the status history of processor %s is out of order or repeats a status: %v is followed by %v", o.Name, changes[i-1], m)
+				return fmt.Errorf("corrupt data: the status history of processor %s is out of order or repeats a status: %v is followed by %v", o.Name, changes[i-1], m)
 			}
 		}
 		seen += len(changes)
 	}
 	if kept := len(keysBelow(k.view, []byte(histories))); kept != seen {
-		return fmt.Errorf("the status history has stale entries: %d are stored, but existing processors have only %d", kept, seen)
+		return fmt.Errorf("corrupt data: the status history has stale entries: %d are stored, but existing processors have only %d", kept, seen)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func (c *change) checkLeaving(op string, o *messages.Object, fields []string) *m
 		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but changing a node's requested status needs level %d", FeatureLevel(c), messages.LevelSchedulers)
 	}
 	if o.RequestedStatus != Up && (o.RequestedStatus != Down || o.Enabled) {
-		return messages.Errorf(messages.Invalid, op, o.Name, "invalid requested status %q", o.RequestedStatus).WithHint("the status must be %s, or %s if the node is disabled", Up, Down)
+		return messages.Errorf(messages.Invalid, op, o.Name, "invalid requested status %q", o.RequestedStatus).WithHint("request %s, or disable the node and then request %s", Up, Down)
 	}
 	return nil
 }

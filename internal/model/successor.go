@@ -25,7 +25,7 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	c := &change{Tx: tx, index: index, now: now}
 	o := network(c)
 	if o == nil {
-		return messages.Errorf(messages.Invalid, op, "", "the restored data contains no network")
+		return messages.Errorf(messages.Invalid, op, "", "the restored data is incomplete: the cluster's configuration is missing")
 	}
 	if refusal := checkNode(op, s.Founder); refusal != nil {
 		return refusal

@@ -188,7 +188,7 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 		}
 		kept, err := secret.WriteNew(path)
 		if err == nil && string(kept.Bytes()) != string(secret.Bytes()) {
-			err = messages.Errorf(messages.Conflict, "start node", n.name(), "%s does not match the secret that the node was started with", path).
+			err = messages.Errorf(messages.Conflict, "start node", n.name(), "the secret saved in %s does not match the new secret given to this node", path).
 				WithHint("to switch to the new secret, stop all nodes, remove that file on each, and start them with the new secret")
 		}
 		return kept, err

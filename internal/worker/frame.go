@@ -240,7 +240,7 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 	size := binary.BigEndian.Uint32(head)
 	kind = head[4]
 	if size < 1 || size > MaxFrame {
-		return 0, 0, fmt.Errorf("the worker sent a frame with an invalid size (%d bytes)", size)
+		return 0, 0, fmt.Errorf("internal error: the worker sent a frame with an invalid size (%d bytes)", size)
 	}
 	fits := false
 	switch kind {
@@ -268,7 +268,7 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size >= 1+doneHeader
 	}
 	if !fits {
-		return 0, 0, fmt.Errorf("the worker sent a frame with an invalid type or size (type %d, %d bytes)", kind, size)
+		return 0, 0, fmt.Errorf("internal error: the worker sent a frame with an invalid type or size (type %d, %d bytes)", kind, size)
 	}
 	_, _ = r.Discard(len(head)) // which is there
 	return kind, int(size - 1), nil
@@ -303,7 +303,7 @@ func decodeAnswer(kind byte, body []byte) (seq uint64, d *Done, err error) {
 		return 0, nil, err
 	}
 	if d.Outcome == messages.Outcome_OK && d.Miss == 0 && !messages.IsJSON(d.Result) && !messages.IsJSON(d.Tree) {
-		return 0, nil, fmt.Errorf("the worker sent a result that is not JSON")
+		return 0, nil, fmt.Errorf("internal error: the worker sent a result that is not JSON")
 	}
 	return binary.BigEndian.Uint64(body[1:]), d, nil
 }
@@ -322,12 +322,12 @@ func (d *Done) decode(body []byte) (err error) {
 	for i := range texts {
 		n := binary.BigEndian.Uint32(lengths[4*i:])
 		if uint64(n) > uint64(len(rest)) {
-			return fmt.Errorf("a truncated response")
+			return fmt.Errorf("internal error: the worker sent a truncated response")
 		}
 		texts[i], rest = rest[:n:n], rest[n:]
 	}
 	if len(rest) != 0 {
-		return fmt.Errorf("the worker sent a response with %d extra bytes", len(rest))
+		return fmt.Errorf("internal error: the worker sent a response with %d extra bytes", len(rest))
 	}
 	switch d.Outcome = messages.Outcome(body[resultHeader]); d.Outcome {
 	case messages.Outcome_OK:
@@ -337,7 +337,7 @@ func (d *Done) decode(body []byte) (err error) {
 	case missed:
 		turn, err := strconv.ParseUint(string(texts[0]), 10, 32)
 		if err != nil || turn == 0 {
-			return fmt.Errorf("the worker requested an invalid entry of a durable call's history")
+			return fmt.Errorf("internal error: the worker requested an invalid entry of a durable call's history")
 		}
 		d.Outcome, d.Miss = 0, uint32(turn)
 	case messages.Outcome_SUSPENDED, messages.Outcome_TURN_CANCELLED:
@@ -351,7 +351,7 @@ func (d *Done) decode(body []byte) (err error) {
 		d.Failure = &messages.Failure{RetryAfter: after, Args: args, Type: classes[0], Message: validText(texts[3]), Traceback: validText(texts[4]), Bases: classes[1:]}
 		addDetails(d.Failure, details)
 	default:
-		return fmt.Errorf("the worker sent a response with unknown outcome %d", d.Outcome)
+		return fmt.Errorf("internal error: the worker sent a response with unknown outcome %d", d.Outcome)
 	}
 	if len(texts[1]) > 0 {
 		d.Log = texts[1]
@@ -361,7 +361,7 @@ func (d *Done) decode(body []byte) (err error) {
 	}
 	if len(texts[6]) > 0 {
 		if !messages.IsJSON(texts[6]) {
-			return fmt.Errorf("the worker sent an output that is not JSON")
+			return fmt.Errorf("internal error: the worker sent an output that is not JSON")
 		}
 		d.Output = texts[6]
 	}
@@ -376,7 +376,7 @@ func routed(text []byte) (all []*messages.NamedValue, err error) {
 	}
 	var values map[string]json.RawMessage
 	if err := json.Unmarshal(text, &values); err != nil {
-		return nil, fmt.Errorf("the worker sent invalid plug values: expected a JSON object")
+		return nil, fmt.Errorf("internal error: the worker sent invalid plug values: expected a JSON object")
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		all = append(all, &messages.NamedValue{Name: name, Value: values[name]})

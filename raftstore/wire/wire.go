@@ -57,7 +57,7 @@ func appendRequest(b []byte, command any) ([]byte, error) {
 	case *raft.TimeoutNowRequest:
 		b = appendHeader(append(b, kindTimeout), c.RPCHeader)
 	default:
-		return nil, fmt.Errorf("cannot encode %T: unsupported raft request type", command)
+		return nil, fmt.Errorf("internal error: cannot encode %T: unsupported raft request type", command)
 	}
 	return b, nil
 }
@@ -98,7 +98,7 @@ func readRequest(b []byte) (command any, behind []part, err error) {
 	case kindTimeout:
 		command = &raft.TimeoutNowRequest{RPCHeader: r.header()}
 	default:
-		return nil, nil, fmt.Errorf("cannot read request of kind %d: %w", kind, errForm)
+		return nil, nil, fmt.Errorf("another node sent a request of unknown type %d: %w", kind, errForm)
 	}
 	if r.bad || len(r.rest) > 0 {
 		return nil, nil, fmt.Errorf("read %T: %w", command, errForm)
@@ -158,7 +158,7 @@ func appendAnswer(b []byte, answer any, failed error) ([]byte, error) {
 	case *raft.TimeoutNowResponse:
 		b = appendHeader(b, a.RPCHeader)
 	default:
-		return nil, fmt.Errorf("cannot encode %T: unsupported raft response type", answer)
+		return nil, fmt.Errorf("internal error: cannot encode %T: unsupported raft response type", answer)
 	}
 	return b, nil
 }
@@ -191,7 +191,7 @@ func readAnswer(b []byte, into any) error {
 		case *raft.TimeoutNowResponse:
 			a.RPCHeader = r.header()
 		default:
-			return fmt.Errorf("cannot read %T: unsupported raft response type", into)
+			return fmt.Errorf("internal error: cannot read %T: unsupported raft response type", into)
 		}
 	}
 	if r.bad || len(r.rest) > 0 {

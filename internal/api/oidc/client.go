@@ -143,7 +143,7 @@ func (c *Client) verify(ctx context.Context, s *messages.OIDCSettings, p *gooidc
 	case subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(nonce)) != 1:
 		return Identity{}, errors.New("the ID token's nonce does not match this login")
 	case (hasParty || len(slices.Compact(token.Audience)) > 1) && party != s.ClientId:
-		return Identity{}, errors.New("the ID token was issued to another client")
+		return Identity{}, errors.New("the ID token was issued to another client: it does not match the configured OpenID Connect client ID")
 	case token.Subject == "" || len(token.Subject) > maxSubject:
 		return Identity{}, errors.New("the ID token's subject claim is empty or too long")
 	}

@@ -136,7 +136,7 @@ func (w *Writer) finish(needed []messages.Reference) error {
 	for _, r := range slices.DeleteFunc(needed, w.has) {
 		os.Remove(Path(w.Dir, r.Hash))
 		w.listed = false
-		err = messages.Errorf(messages.Unavailable, "write backup", Path(w.Dir, r.Hash), "the blob's file was deleted or truncated").WithHint("run the backup again to replace the file")
+		err = messages.Errorf(messages.Unavailable, "write backup", Path(w.Dir, r.Hash), "this backup file was deleted or truncated").WithHint("run the backup again to replace the file")
 	}
 	return cmp.Or(err, syncDir(filepath.Join(w.Dir, folder)), syncDir(w.Dir))
 }

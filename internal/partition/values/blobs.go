@@ -15,11 +15,11 @@ func hasBlobs(ctx *apply.Context) bool { return ctx.Partition.Level >= messages.
 
 func checkBlobs(ctx *apply.Context, blobs []*messages.BlobRecord) *messages.Error {
 	if !hasBlobs(ctx) {
-		return messages.Errorf(messages.Unavailable, opBlobs, "", "the partition has not reached feature level %d", messages.LevelBlobs)
+		return messages.Errorf(messages.Unavailable, opBlobs, "", "blobs are not enabled yet: they need feature level %d; run `flowcli upgrade check` to see if nodes need an upgrade, then try again", messages.LevelBlobs)
 	}
 	for i, b := range blobs {
 		if i >= messages.MaxBlobBatch || len(b.GetHash()) != len(value.Hash{}) || b.Size > messages.MaxBlob || b.Pending == nil {
-			return messages.Errorf(messages.Invalid, opBlobs, "", "blob %d of the command is invalid", i)
+			return messages.Errorf(messages.Invalid, opBlobs, "", "internal error: blob %d of the request is invalid", i)
 		}
 	}
 	return nil

@@ -52,7 +52,7 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 	case known && v.Names > 0:
 		return ctx.Unchanged(chunkPut(v)), nil
 	case ctx.Partition.Unnamed+size > apply.MaxUnnamed:
-		refusal := messages.Errorf(messages.Exhausted, op, subject, "too many unfinished uploads: they already use %d bytes on this partition (limit %d)", ctx.Partition.Unnamed, uint64(apply.MaxUnnamed))
+		refusal := messages.Errorf(messages.Exhausted, op, subject, "too many unfinished uploads: they already use %d bytes (limit %d)", ctx.Partition.Unnamed, uint64(apply.MaxUnnamed))
 		refusal.RetryAfter = apply.ValueRetry
 		return nil, refusal.WithHint("retry later")
 	case !known:

@@ -21,7 +21,7 @@ func Steer(ctx *apply.Context, place call.Place, m *messages.Steer) (*messages.R
 		return nil, refusal
 	}
 	if m.Upgrade && ctx.Partition.Level >= messages.LevelDurable {
-		return nil, messages.Errorf(messages.Invalid, "upgrade", "workflow "+rec.ID().String(), "only a durable call can be upgraded")
+		return nil, messages.Errorf(messages.Invalid, "upgrade", "workflow "+rec.ID().String(), "only a call of a @durable function can be upgraded to new code")
 	}
 	if stateindex.Of(rec.State) != stateindex.Open || workflow.Paused(ctx.Tx, rec.Seq) == m.Pause {
 		return ctx.Unchanged(calls.CallReply(rec.Call)), nil
@@ -71,7 +71,7 @@ func sent(ctx *apply.Context, place call.Place, op string) (*call.Record, *messa
 	id := rec.ID().String()
 	switch {
 	case rec.Socket != messages.WorkflowSocket:
-		return nil, messages.Errorf(messages.Invalid, op, "call "+id, "the ID refers to a call of socket %s, not a workflow", rec.Name)
+		return nil, messages.Errorf(messages.Invalid, op, "call "+id, "the ID refers to a single call to %s, not a workflow", rec.Name)
 	case rec.Step != nil && !rec.Step.Answers && rec.Step.Request == 0:
 		return nil, messages.Errorf(messages.Invalid, op, "workflow "+id, "the ID refers to a part of workflow %s", messages.CallIDFrom(rec.Flowparent)).WithHint("use the ID of that workflow")
 	}

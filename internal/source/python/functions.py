@@ -299,7 +299,7 @@ class Declarations:
             if keyword.arg == "name":
                 name = keyword.value.value if isinstance(keyword.value, ast.Constant) else None
                 if not (isinstance(name, str) and name.isidentifier()):
-                    raise mistake(keyword.value, "the name of an @actor must be a string literal that is an identifier")
+                    raise mistake(keyword.value, "the name of an @actor must be a valid Python identifier in quotes, such as name='Cart'")
         members = self.members(node)
         functions = {member.name: member for member in members if isinstance(member, FUNCTION)}
         self.check_state(node, members, functions.get("__init__"))

@@ -229,11 +229,11 @@ class Execution(Transaction):
         if missing is not None or self._unsent and not more:
             raise self._other_requests(missing)
         if self._ended() and not more and not may_end:
-            raise self._mismatch("", "the function ended, but it was recorded as waiting")
+            raise self._mismatch("", "the function ended during replay, but the original run was still waiting at this point")
         if deadline != self._deadline() and deadline >= 0 and not any_deadline:
             timer = self.loop.next_timer()
             now, then = (f"{(time - turn['time']) / 1e6:.6f}".rstrip("0").rstrip(".") + " s" if time else "none" for time in (self._deadline(), deadline))
-            raise self._mismatch(timer.line if timer else "", f"the time until the next timer is {now}, but {then} was recorded")
+            raise self._mismatch(timer.line if timer else "", f"the time until the next timer is {now} during replay, but was {then} in the original run")
 
     def discard(self) -> None:
         """Frees the coroutine, with no effect on the call."""

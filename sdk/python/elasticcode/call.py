@@ -406,7 +406,7 @@ def execution(what: str) -> Execution:
     running = _scope.current.get()
     if running is None or not running.durable:
         raise Refused(
-            f"{what} is only available in a @durable function, and only if the function is called through its socket; in a test, call it as Socket(function)(…) inside `with testing.local(module):`"
+            f"{what} is only available in a @durable function, and not if you call that function directly; in a test, call it as Socket(function)(…) inside `with testing.local(module):`"
         )
     return cast("Execution", running)
 

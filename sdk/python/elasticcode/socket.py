@@ -83,7 +83,7 @@ class Socket(Sockets, Generic[P, R]):
         if isinstance(function, str):
             self.name = function
         elif isinstance(function, Socket):
-            raise Refused(f"{function!r} is already a Socket")
+            raise Refused(f"{function!r} is already a Socket; use it without wrapping it in Socket(…) again")
         elif name := getattr(function, "__task__", {}).get("name"):
             self.name = name
         elif function.__module__ == "__main__":
@@ -277,7 +277,7 @@ class Socket(Sockets, Generic[P, R]):
 
     def _refuse_as_part(self) -> None:
         if "key" in self._options:
-            raise Refused("a workflow step cannot have a key; pass the key when you send the workflow: tree.run(key=…) or tree.submit(key=…)")
+            raise Refused("a workflow step cannot have its own idempotency key; pass the key when you send the workflow: tree.run(key=…) or tree.submit(key=…)")
         if self._options.get("tags"):
             raise Refused("a workflow step cannot have tags; to find the step, use the workflow's tracking ID")
         if "tracking" in self._options:
@@ -350,9 +350,7 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
         return Tree({**with_expressions(self._step((self._actor_id, *a), k)), "input": False})
 
     def step(self, *a: Any, **k: Any) -> Tree[Any]:
-        raise Refused(
-            f"step() cannot be used on an actor, because the step's input would replace the actor's ID; use step_without_input(…), or pass the ID as the input of Socket({self.name!r})"
-        )
+        raise Refused(f"step() cannot be used on an actor; use step_without_input(…). To take the actor's ID from the previous step's result, use Socket({self.name!r}).step(…)")
 
     p = step
 

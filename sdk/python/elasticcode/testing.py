@@ -209,7 +209,7 @@ class Local(_client.Here):
             if key not in self._keyed:
                 self._keyed[key] = content, self._call(request)
         if self._keyed[key][0] != content:
-            raise Refused(f"the key {key} was used for another call with different content")
+            raise Refused(f"the key {key} was used for another call with a different function or arguments; use a new idempotency key")
         return dict(self._keyed[key][1])
 
     def _call(self, request: Mapping[str, Any]) -> dict[str, Any]:
@@ -508,7 +508,7 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
             raise Refused(f"an exception cannot be used as the answer to an event; to refuse the event {name}, pass testing.Refusal({str(answer)!r})")
         if callable(answer):
             raise Refused(
-                f"the second argument (events) maps event names to answers, but the value for {name} is a function; to replace a function, use the first argument: testing.local([module, {{{name!r}: …}}])"
+                f"the value for {name} in the second argument (events) cannot be a function; to mock a function, use the first argument: testing.local([module, {{{name!r}: …}}])"
             )
     here = Local(_by_socket(functions), events or {})
     before = _client.use(here)
