@@ -82,7 +82,7 @@ func ImportBlobs(text []byte, resolve func(Handle) (Reference, error)) ([]byte, 
 			continue
 		}
 		if count++; count > MaxHandles {
-			return nil, Errorf(Exhausted, op, "", "the value is too large: it has too many blobs (limit %d)", MaxHandles)
+			return nil, Errorf(Exhausted, op, "", "the value contains too many files or other binary objects (limit %d)", MaxHandles)
 		}
 		if err := h.CheckLabels(); err != nil {
 			return nil, err

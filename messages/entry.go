@@ -36,7 +36,7 @@ func (e Entry) Append(b []byte) []byte {
 	return b
 }
 
-var errEntry = errors.New("cannot decode log entry: the entry is truncated or malformed")
+var errEntry = errors.New("corrupt data: a Raft log entry is truncated or malformed")
 
 // DecodeEntry reads a log entry. The commands' bodies share b's memory.
 func DecodeEntry(b []byte) (Entry, error) {
@@ -45,7 +45,7 @@ func DecodeEntry(b []byte) (Entry, error) {
 		return e, errEntry
 	}
 	if b[0] != EntryFormat {
-		return e, fmt.Errorf("cannot decode log entry: format %d is unknown to this version", b[0])
+		return e, fmt.Errorf("a Raft log entry has the unknown format %d; it may have been written by a newer version of Flow", b[0])
 	}
 	e.Time = int64(binary.BigEndian.Uint64(b[1:9]))
 	b = b[9:]

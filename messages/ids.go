@@ -54,7 +54,7 @@ func ParseSession(s string) (SessionID, error) {
 	node, boot, ok := strings.Cut(s, "/")
 	n, err := strconv.ParseUint(boot, 10, 64)
 	if !ok || err != nil || node == "" {
-		return SessionID{}, fmt.Errorf("invalid session ID %q: want NODE/BOOT", s)
+		return SessionID{}, fmt.Errorf("invalid session ID %q: expected a node ID, a slash and a number (NODE/BOOT)", s)
 	}
 	return SessionID{NodeID(node), n}, nil
 }

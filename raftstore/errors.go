@@ -22,7 +22,7 @@ const (
 func (g *Group) subject() string { return g.id.Name() }
 
 func (g *Group) errNotLeader(op string) *messages.Error {
-	e := messages.Errorf(messages.NotLeader, op, g.subject(), "this replica is not the leader")
+	e := messages.Errorf(messages.NotLeader, op, g.subject(), "this node is not the Raft leader for this data; try again in a moment")
 	if leader, ok := g.Leader(); ok && leader != g.store.config.Node {
 		e.Leader = leader
 	}
@@ -35,13 +35,13 @@ func (g *Group) errFailed(op string) *messages.Error {
 	if err := g.Err(); err != nil {
 		reason = err.Error()
 	}
-	return messages.Errorf(messages.Unavailable, op, g.subject(), "this replica has stopped: %s", reason)
+	return messages.Errorf(messages.Unavailable, op, g.subject(), "this node has stopped serving its copy of the data: %s", reason)
 }
 
 // errCramped refuses new data because of the nodes whose disks are short.
 func (g *Group) errCramped(op string, short []string) *messages.Error {
 	slices.Sort(short)
-	e := messages.Errorf(messages.Exhausted, op, g.subject(), "disk full: free space is below the reserve on %s; writes need a quorum of nodes with enough free space", strings.Join(short, ", ")).
+	e := messages.Errorf(messages.Exhausted, op, g.subject(), "disk full: too little free space on %s, so new data cannot be stored on enough nodes", strings.Join(short, ", ")).
 		WithHint("free up disk space, or wait for calls to complete")
 	e.RetryAfter = retryDisk
 	return e
@@ -61,10 +61,10 @@ func (g *Group) refusal(op string, err error) *messages.Error {
 		return e
 	case errors.Is(err, context.DeadlineExceeded):
 		return messages.Errorf(messages.Deadline, op, g.subject(), "request timed out; the outcome is unknown").
-			WithHint("retry the request with the same key")
+			WithHint("the request may have taken effect; retry it with the same idempotency key to avoid a duplicate")
 	}
 	e := messages.Errorf(messages.Unavailable, op, g.subject(), "the outcome is unknown: %v", err).
-		WithHint("retry the request with the same key")
+		WithHint("the request may have taken effect; retry it with the same idempotency key to avoid a duplicate")
 	e.RetryAfter = retryLeader
 	return e
 }

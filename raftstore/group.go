@@ -153,7 +153,7 @@ func (g *Group) takes(c messages.Command) error {
 	}
 	if len(c.Body) > messages.MaxEntryBytes-64 {
 		return messages.Errorf(messages.Invalid, opPropose, g.subject(),
-			"command is too large for a log entry: %d bytes (limit %d)", len(c.Body), messages.MaxEntryBytes-64)
+			"the request is too large to store: %d bytes (limit %d)", len(c.Body), messages.MaxEntryBytes-64)
 	}
 	if c.BringsData() {
 		if short := g.cramped(); len(short) > 0 {
@@ -202,7 +202,7 @@ func (g *Group) View(read func(view kv.View, applied uint64) error) error {
 		if g.stopped() {
 			return g.errFailed("read")
 		}
-		e := messages.Errorf(messages.Unavailable, "read", g.subject(), "replica state is being replaced by a newer snapshot")
+		e := messages.Errorf(messages.Unavailable, "read", g.subject(), "this node is catching up with the other nodes; try again in a moment")
 		e.RetryAfter = retryLeader
 		return e
 	}

@@ -66,7 +66,7 @@ func (w *waiters) admit(op string, first messages.CallID, n int) error {
 		return notLeading(op, first)
 	}
 	if w.count+n > MaxWaiters {
-		e := messages.Errorf(messages.Exhausted, op, first.String(), "cannot wait for the result: clients are already waiting for too many calls on this partition (%d calls)", w.count).
+		e := messages.Errorf(messages.Exhausted, op, first.String(), "the node is busy: clients are already waiting for too many results (%d calls)", w.count).
 			WithHint("submit without waiting, and request the result later")
 		e.RetryAfter = waiterRetry
 		return e
@@ -142,7 +142,7 @@ func (w *waiters) close(forGood bool) {
 }
 
 func notLeading(op string, id messages.CallID) error {
-	return messages.Errorf(messages.NotLeader, op, id.String(), "this node is not the leader of the partition that stores the call")
+	return messages.Errorf(messages.NotLeader, op, id.String(), "this node is not currently in charge of the call; try again in a moment")
 }
 
 // wait waits for the call's end.

@@ -46,7 +46,7 @@ func newProcessor(c *cli, cmd *cobra.Command, args []string, t thing) (*messages
 		return nil, err
 	}
 	if on, _ := cmd.Flags().GetBool("deploy"); on && cmd.Flag("requested-status").Value.String() == "stopped" {
-		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together")
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together, because -d (--deploy) starts the processor")
 	}
 	if cmd.Flag("builtin-echo").Changed {
 		t.fields = relaxed(t.fields) // it runs no code
@@ -112,7 +112,7 @@ func settleSlots(cmd *cobra.Command) error {
 		}
 		given = append(given, fmt.Sprintf("--%s %s", name, f.Value))
 		if value != "" && value != f.Value.String() {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), strings.Join(given, " and "), "conflicting values: these flags are aliases and must have the same value")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), strings.Join(given, " and "), "conflicting values: these flags are aliases, so pass only one of them")
 		}
 		value = f.Value.String()
 	}

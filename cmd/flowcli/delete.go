@@ -99,7 +99,7 @@ func (c *cli) remove(ctx context.Context, kind messages.Kind, name, newOwner str
 		}
 		if owner := found.Object.Owner; owner != "" && owner != c.asUser {
 			return messages.Errorf(messages.Denied, "delete", name, "the object is owned by %s, not %s", owner, c.asUser).
-				WithHint("omit -u/--user, which sets the owner of new objects")
+				WithHint("to delete it anyway, omit -u/--user")
 		}
 	}
 	var gone *messages.ObjectResponse

@@ -47,7 +47,7 @@ func (c jsonCodec) Unmarshal(text []byte, m any) error {
 	where, what := misfit(err)
 	for _, field := range []string{"data", "positional", "named"} {
 		if strings.HasPrefix(what, "invalid value for string field "+field+":") {
-			return fmt.Errorf("%s%s must be a string that contains JSON: \"data\": \"[3]\", not \"data\": [3]", where, field)
+			return fmt.Errorf("%s%s must be a string that contains JSON; for example, write \"data\": \"[3]\", not \"data\": [3]", where, field)
 		}
 	}
 	if name, err := strconv.Unquote(strings.TrimPrefix(what, "unknown field ")); err == nil {

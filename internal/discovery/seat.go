@@ -147,7 +147,7 @@ func (s *Seat) Neighbours() ([]Entry, error) {
 func (s *Seat) Claim(ctx context.Context) (bool, error) {
 	held, err := lockWaiting(ctx, filepath.Join(s.dir, gate))
 	if err != nil {
-		return false, fmt.Errorf("cannot acquire the lock for bootstrapping the network: %w", err)
+		return false, fmt.Errorf("cannot lock the file that decides which node on this machine creates the network: %w", err)
 	}
 	defer held.Close()
 	others, err := s.Others()

@@ -137,10 +137,10 @@ func (k checker) targets() error {
 	for i, fitting := range ledger.Share(slots) {
 		o := ledger.Processors[i]
 		if p := o.GetProcessor(); p.Auto && (p.Target < MinTarget(p) || p.Target > p.Concurrency) || !p.Auto && p.Target != 0 {
-			return fmt.Errorf("processor %s has an autoscaling target of %d, which is out of range for its concurrency setting %s", o.Name, p.Target, p.ConcurrencyText())
+			return fmt.Errorf("corrupt data: processor %s has an autoscaling target of %d, which is out of range for its concurrency setting %s", o.Name, p.Target, p.ConcurrencyText())
 		}
 		if fitting != slots[i] {
-			return fmt.Errorf("processor %s requests %d slots, but its quotas allow only %d", o.Name, slots[i], fitting)
+			return fmt.Errorf("corrupt data: processor %s requests %d slots, but its quotas allow only %d", o.Name, slots[i], fitting)
 		}
 	}
 	return nil

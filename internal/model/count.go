@@ -104,12 +104,12 @@ func (k checker) counts() error {
 	kept := 0
 	for key := range k.view.Scan([]byte(counts), kv.PrefixEnd([]byte(counts))) {
 		if n := counted(k.view, key); n != found[string(key)] || n == 0 {
-			return fmt.Errorf("counter %s is stored as %d, but a recount found %d objects", key, n, found[string(key)])
+			return fmt.Errorf("corrupt data: counter %s is stored as %d, but a recount found %d objects", key, n, found[string(key)])
 		}
 		kept++
 	}
 	if kept != len(found) {
-		return fmt.Errorf("%d object counters are stored, but %d are expected", kept, len(found))
+		return fmt.Errorf("corrupt data: %d object counters are stored, but %d are expected", kept, len(found))
 	}
 	return nil
 }

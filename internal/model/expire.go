@@ -52,13 +52,13 @@ func (k checker) expiries() error {
 	for _, o := range all(k.view, messages.Kind_KIND_QUEUE) {
 		if key := expiryKey(o); key != nil {
 			if _, ok := k.view.Get(key); !ok {
-				return fmt.Errorf("queue %s can expire, but is missing from the expiry index", o.Name)
+				return fmt.Errorf("corrupt data: queue %s can expire, but is missing from the expiry index", o.Name)
 			}
 			expected++
 		}
 	}
 	if kept := len(keysBelow(k.view, []byte(expiries))); kept != expected {
-		return fmt.Errorf("the expiry index lists %d queues, but %d queues can expire", kept, expected)
+		return fmt.Errorf("corrupt data: the expiry index lists %d queues, but %d queues can expire", kept, expected)
 	}
 	return nil
 }

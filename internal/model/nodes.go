@@ -56,7 +56,7 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 	}
 	known := load(c, messages.Kind_KIND_NODE, info.Id)
 	if known != nil && info.Boot < known.GetNode().Boot {
-		return messages.Errorf(messages.Conflict, op, info.Name, "the request is outdated: it was sent before the node restarted (boot %d, current boot %d)", info.Boot, known.GetNode().Boot)
+		return messages.Errorf(messages.Conflict, op, info.Name, "the request is outdated: it was sent before the node restarted (it is from start number %d, but the latest is %d)", info.Boot, known.GetNode().Boot)
 	}
 	if info.AnyName {
 		info = proto.CloneOf(info)
@@ -71,7 +71,7 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 	if other := named(c, messages.Kind_KIND_NODE, info.Name); other != nil && other.Id != info.Id {
 		if other.Status == Up {
 			return messages.Errorf(messages.Conflict, op, info.Name, "the name is taken by node %s, which is up", other.Id).
-				WithHint("use a different --name; if that node was this machine before its data was erased, retry after it is marked down")
+				WithHint("use a different --name; to replace that node, wait until it is marked down and try again")
 		}
 		c.forget(other)
 		if other.GetNode().JoinToken == "" {
@@ -204,7 +204,7 @@ func (c *change) nodeRemove(op, name string) *messages.Error {
 	}
 	for _, group := range GroupsInUse(c) {
 		if soleVoter(group, node.Id) {
-			return messages.Errorf(messages.Conflict, op, node.Name, "cannot remove the node: it holds the only voting replica of Raft group %d", group.Group).
+			return messages.Errorf(messages.Conflict, op, node.Name, "data would be lost: this node is the only voting replica of Raft group %d", group.Group).
 				WithHint("start the node again and wait until flowcli network shows that a node failure can be tolerated")
 		}
 	}

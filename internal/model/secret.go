@@ -184,7 +184,7 @@ func (c *change) deleteSecret(op string, o *messages.Object, force bool) *messag
 	}
 	if patterns := repositoriesWith(c, o.Name); len(patterns) > 0 {
 		return messages.Errorf(messages.Conflict, op, o.Name, "the secret is still used to access repositories: %s", listed(patterns)).
-			WithHint("add them again without the secret, or remove them: flowcli delete repository '%s'", patterns[0])
+			WithHint("add those repositories again without the secret, or remove them: flowcli delete repository '%s'", patterns[0])
 	}
 	for _, user := range users {
 		p := user.GetProcessor()

@@ -131,7 +131,7 @@ func (c Config) defaults() (Config, error) {
 	if c.Watchdog == nil {
 		exe, err := running()
 		if err != nil {
-			return c, fmt.Errorf("cannot find this executable: %w", err)
+			return c, fmt.Errorf("cannot find the path of the running flow-node program: %w", err)
 		}
 		c.Watchdog = []string{exe, "watchdog"}
 	}

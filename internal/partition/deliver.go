@@ -34,7 +34,7 @@ func deliver(ctx *apply.Context, d *messages.Deliver) (all messages.Result, err 
 func deliverOne(ctx *apply.Context, from messages.GroupID, d outbox.Message) (messages.Result, error) {
 	subject := fmt.Sprintf("message %d of group %d", d.Seq, from)
 	if d.Command.Type == messages.CommandDeliver {
-		return messages.Refused(messages.Errorf(messages.Invalid, "deliver", subject, "invalid message between Raft groups: deliveries cannot be nested")), nil
+		return messages.Refused(messages.Errorf(messages.Invalid, "deliver", subject, "internal error: deliveries between Raft groups cannot be nested")), nil
 	}
 	inner, err := d.Command.Decode()
 	if err != nil {

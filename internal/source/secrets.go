@@ -26,7 +26,7 @@ func (s *Source) withSecrets(ctx context.Context, p *messages.Processor) (*Sourc
 		return s, nil
 	}
 	if s.config.BuildSecrets == nil {
-		return nil, messages.Errorf(messages.Unavailable, "build environment", p.GetModule(), "build secrets are not available on this node")
+		return nil, messages.Errorf(messages.Unavailable, "build environment", p.GetModule(), "this node cannot read the secrets that are needed to install the packages (build secrets)")
 	}
 	other := *s
 	var err error

@@ -76,7 +76,7 @@ type Launcher struct {
 // and their directories removed.
 func New(config Config) (*Launcher, error) {
 	if len(config.Watchdog) == 0 || config.Dir == "" {
-		return nil, fmt.Errorf("cannot create worker launcher: the watchdog program and the working directory must be configured")
+		return nil, fmt.Errorf("internal error: cannot start workers: the watchdog program or the working directory is not set")
 	}
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)

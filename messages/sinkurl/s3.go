@@ -50,7 +50,7 @@ func (a Address) checkBucket() error {
 	case b.Name == "":
 		return errors.New("the address does not include a bucket name")
 	case u.Host == "" && (u.User != nil || u.Query().Has("tls")):
-		return errors.New("an address with an access key or the tls option must also include a host")
+		return errors.New("the S3 address needs a host, because it has an access key or the tls option")
 	case !u.Query().Has("endpoint"):
 		return nil
 	case u.Host != "":

@@ -36,7 +36,7 @@ func (r *Reader) Index(ctx context.Context, group messages.GroupID, after *messa
 		case <-time.After(behindPause):
 		case <-limit.C:
 			return 0, messages.Errorf(messages.Invalid, "", "", "the requested log index %d does not exist: the log of %s ends at index %d", after.Index, group.Name(), index).
-				WithHint("use a position returned by this network, or omit it")
+				WithHint("omit the request's position, or copy one from an earlier response of this network")
 		case <-ctx.Done():
 			return 0, context.Cause(ctx)
 		}
@@ -51,7 +51,7 @@ func (r *Reader) isPlace(ctx context.Context, after *messages.Position) error {
 	there, err := r.HoldsCalls(ctx, messages.GroupID(after.Group))
 	if err == nil && !there {
 		err = messages.Errorf(messages.Invalid, "", "", "the requested log position refers to Raft group %d, which does not exist", after.Group).
-			WithHint("use a position returned by this network, or omit it")
+			WithHint("omit the request's position, or copy one from an earlier response of this network")
 	}
 	return err
 }

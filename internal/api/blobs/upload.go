@@ -201,7 +201,7 @@ func (s *Service) serveDelete(w http.ResponseWriter, r *http.Request, text strin
 		return err
 	}
 	if set.upload == nil {
-		return messages.Errorf(messages.Invalid, "delete upload", id.String(), "only uploads can be deleted; this blob belongs to a call, and is deleted with the call's record")
+		return messages.Errorf(messages.Invalid, "delete upload", id.String(), "only uploads can be deleted; this data belongs to a call, and will be deleted automatically with that call")
 	}
 	if err := s.set(ctx, &messages.SetUpload{Id: id.Bytes()}); err != nil {
 		return err

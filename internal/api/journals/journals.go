@@ -57,7 +57,7 @@ func (s *Service) Upgrade(ctx context.Context, request *connect.Request[messages
 	case err != nil:
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	case journal.Upgrading:
-		return nil, messages.Errorf(messages.Deadline, op, subject, "replaying the call on the new code did not complete within %v", limit).
+		return nil, messages.Errorf(messages.Deadline, op, subject, "timed out after %v while checking that the call can continue on the new code", limit).
 			WithHint("the upgrade is still pending; `flowcli explain call %s` shows what the call is waiting for", m.Id)
 	case journal.UpgradeError != "":
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the current code does not match the call's journal (its recorded history): %s", journal.UpgradeError).

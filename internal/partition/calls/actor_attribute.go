@@ -29,7 +29,7 @@ func addAttribute(ctx *apply.Context, id keyed.ID, subject string, c *messages.S
 	replaced, _, _ := strings.Cut(state.Tag, additionMark)
 	expected, _, _ := strings.Cut(c.GetExpectTag(), additionMark)
 	if replaced != expected || json.Unmarshal(state.JSON, &current) != nil {
-		return nil, messages.Errorf(messages.Conflict, op, subject, "the actor's state has changed since it was read")
+		return nil, messages.Errorf(messages.Conflict, op, subject, "the actor's state has changed since it was read; read it again and retry")
 	}
 	for _, name := range slices.Sorted(maps.Keys(added)) {
 		if _, has := current[name]; has {

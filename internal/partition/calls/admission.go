@@ -87,13 +87,13 @@ func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*mes
 	added := map[keyed.ID]uint64{}
 	for _, id := range ids {
 		if added[id]++; added[id] > limit {
-			return nil, messages.Errorf(messages.Invalid, OpRun, k.String(), "the batch has more than %d calls with key %q (max_waiting)", limit, id.Name).
+			return nil, messages.Errorf(messages.Invalid, OpRun, k.String(), "the batch has too many calls for one key: max_waiting allows only %d waiting calls with key %q", limit, id.Name).
 				WithHint(severalBatches)
 		}
 	}
 	for _, id := range ids {
 		if waiting := keyed.Load(ctx.Tx, id).Waiting; waiting+added[id] > limit {
-			refusal := messages.Errorf(messages.Exhausted, OpRun, k.String(), "key %q has %d waiting calls (max_waiting is %d)", id.Name, waiting, limit)
+			refusal := messages.Errorf(messages.Exhausted, OpRun, k.String(), "no room for more calls: key %q has %d waiting calls (max_waiting is %d)", id.Name, waiting, limit)
 			refusal.RetryAfter = apply.FullRetry
 			return nil, refusal.WithHint(MailboxFullHint)
 		}

@@ -79,7 +79,7 @@ func resultReferences(c *messages.Complete) []messages.Reference {
 // CompleteBatch ends attempts in order. Freed credits are dispatched after all of them have ended.
 func CompleteBatch(ctx *apply.Context, b *messages.CompleteBatch) (*messages.Reply, *messages.Error) {
 	if n := len(b.Completes); n == 0 || n > messages.MaxCompletes {
-		return nil, messages.Errorf(messages.Invalid, "complete", "", "a batch must have 1 to %d attempts, not %d", messages.MaxCompletes, n)
+		return nil, messages.Errorf(messages.Invalid, "complete", "", "internal error: a batch must have 1 to %d attempts, not %d", messages.MaxCompletes, n)
 	}
 	b.Whole()
 	all, same := &messages.Replies{Replies: make([]*messages.Reply, 0, len(b.Completes))}, true

@@ -105,9 +105,9 @@ func openSocket(ctx *apply.Context, id messages.CallID, socketID string, calls .
 	k, ok := ctx.Socket(socketID)
 	switch {
 	case !ok || k.Stage == socket.Removed:
-		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+socketID, "socket not found in partition %d", ctx.Group)
+		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+socketID, "socket not found in partition %d; the function may have been deleted", ctx.Group)
 	case k.Stage == socket.Queue:
-		return nil, messages.Errorf(messages.Invalid, OpRun, "queue "+k.Config.Name, "the name refers to a queue, not a socket").WithHint("publish to the queue instead")
+		return nil, messages.Errorf(messages.Invalid, OpRun, "queue "+k.Config.Name, "the name refers to a queue, which cannot be called like a function").WithHint("publish to the queue instead")
 	case k.Stage != socket.Open:
 		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+k.Config.Name, "the socket is being deleted")
 	}

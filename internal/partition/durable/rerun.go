@@ -119,7 +119,7 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 func reserve(ctx *apply.Context, size uint64, subject string) *messages.Error {
 	switch {
 	case size > maxRerunBytes:
-		return messages.Errorf(messages.Invalid, opRerun, subject, "cannot rerun: the call's journal (recorded history) is too large to copy: %d MiB (limit %d MiB)", size>>20, maxRerunBytes>>20).
+		return messages.Errorf(messages.Invalid, opRerun, subject, "the call's journal (recorded history) is too large to copy: %d MiB (limit %d MiB)", size>>20, maxRerunBytes>>20).
 			WithHint("submit a new call instead")
 	case ctx.Copied > 0 && ctx.Copied+size > messages.MaxJournalBytes:
 		refusal := messages.Errorf(messages.Exhausted, opRerun, subject, "too many durable calls to rerun in one request: their histories exceed %d MiB in total", messages.MaxJournalBytes>>20)
@@ -186,7 +186,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	for _, t := range s.turns[s.cut-1:] {
 		if slices.ContainsFunc(t.Requests, submits) {
 			return messages.Errorf(messages.Conflict, opRerun, subject,
-				"cannot choose where to rerun from: the function may have undone earlier work, because it submitted calls after its failure or cancellation (in turn %d)", t.Number).WithHint(fromHint)
+				"you must choose where to restart: the function submitted calls after its failure or cancellation (in turn %d), and those calls may have undone earlier work", t.Number).WithHint(fromHint)
 		}
 	}
 	// If the failed request was the last and the only one of its turn, repeat that whole turn. A

@@ -54,7 +54,7 @@ class Outputs:
             left -= size
             with SEND_LOCK:
                 if self.closed:
-                    raise ValueError("a blob cannot be stored after the call has ended")
+                    raise ValueError("a file or other binary data cannot be stored after the call has ended")
                 self.runner.uninterrupted(write_buffers, [BLOB_FRAME.pack(BLOB_FRAME.size - 4 + size, BLOB, self.seq, number, not left), *chunk])
 
     def directory(self) -> str:

@@ -68,7 +68,7 @@ def receive(data: bytes) -> bytes:
             data = b"".join(chunks)
             (length,) = LENGTH.unpack_from(data)
             if length > MAX_FRAME:
-                raise SystemExit("the node sent a frame of %d bytes, which is not a valid size" % length)
+                raise SystemExit("internal error: the node sent a frame of %d bytes, which is not a valid size" % length)
             chunks, size = [data], 4 + length
             if have >= size:
                 return data
@@ -83,7 +83,7 @@ def read_hello() -> dict:
     size = LENGTH.unpack(read_exactly(4))[0]
     frame = read_exactly(size)
     if frame[0] != HELLO:
-        raise SystemExit("the node's first frame has the unexpected type %d" % frame[0])
+        raise SystemExit("internal error: the node's first frame has the unexpected type %d" % frame[0])
     return json.loads(frame[1:])
 
 
