@@ -2439,7 +2439,11 @@ type ListActorsRequest struct {
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If true, includes each actor's state. A page is then limited to about 1 MiB, so it can have
 	// fewer actors than `rows`.
-	State         bool `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
+	State bool `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
+	// If set, returns the actors with these IDs in this order, including those without state, and
+	// ignores `rows` and `pageToken`. The maximum is 1,000 IDs. If the response ends early because of
+	// its size, request the remaining IDs again.
+	ActorIds      []string `protobuf:"bytes,5,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2500,6 +2504,13 @@ func (x *ListActorsRequest) GetState() bool {
 		return x.State
 	}
 	return false
+}
+
+func (x *ListActorsRequest) GetActorIds() []string {
+	if x != nil {
+		return x.ActorIds
+	}
+	return nil
 }
 
 type ListActorsResponse struct {
@@ -2633,7 +2644,13 @@ type SetActorRequest struct {
 	// must contain only the new attribute. If the attribute already exists, nothing changes. The
 	// request fails with CONFLICT if the actor's state is missing, is at the maximum, or was replaced
 	// after you read `expectTag`. Other additions do not cause a conflict.
-	AddUpTo       uint32 `protobuf:"varint,5,opt,name=add_up_to,json=addUpTo,proto3" json:"add_up_to,omitempty"`
+	AddUpTo uint32 `protobuf:"varint,5,opt,name=add_up_to,json=addUpTo,proto3" json:"add_up_to,omitempty"`
+	// Only with `addUpTo`. The ID of a second actor, whose state is created in the same write as the
+	// addition. The request fails with CONFLICT and changes nothing if the second actor already has
+	// state, or if the attribute was added before.
+	CreateId string `protobuf:"bytes,6,opt,name=create_id,json=createId,proto3" json:"create_id,omitempty"`
+	// The state of the actor `createId`, as a JSON object.
+	CreateState   string `protobuf:"bytes,7,opt,name=create_state,json=createState,proto3" json:"create_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2701,6 +2718,20 @@ func (x *SetActorRequest) GetAddUpTo() uint32 {
 		return x.AddUpTo
 	}
 	return 0
+}
+
+func (x *SetActorRequest) GetCreateId() string {
+	if x != nil {
+		return x.CreateId
+	}
+	return ""
+}
+
+func (x *SetActorRequest) GetCreateState() string {
+	if x != nil {
+		return x.CreateState
+	}
+	return ""
 }
 
 type DeleteActorRequest struct {
@@ -15592,27 +15623,30 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06paused\x18\x06 \x01(\bH\x02R\x06paused\x88\x01\x01B\x0e\n" +
 	"\f_concurrencyB\a\n" +
 	"\x05_rateB\t\n" +
-	"\a_paused\"r\n" +
+	"\a_paused\"\x8f\x01\n" +
 	"\x11ListActorsRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x14\n" +
-	"\x05state\x18\x04 \x01(\bR\x05state\"~\n" +
+	"\x05state\x18\x04 \x01(\bR\x05state\x12\x1b\n" +
+	"\tactor_ids\x18\x05 \x03(\tR\bactorIds\"~\n" +
 	"\x12ListActorsResponse\x12*\n" +
 	"\x06actors\x18\x01 \x03(\v2\x12.flow.v1.ActorInfoR\x06actors\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
 	"\x05total\x18\x03 \x01(\x03R\x05total\"B\n" +
 	"\x0fGetActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
-	"\bactor_id\x18\x02 \x01(\tR\aactorId\"\xa7\x01\n" +
+	"\bactor_id\x18\x02 \x01(\tR\aactorId\"\xe7\x01\n" +
 	"\x0fSetActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\"\n" +
 	"\n" +
 	"expect_tag\x18\x04 \x01(\tH\x00R\texpectTag\x88\x01\x01\x12\x1a\n" +
-	"\tadd_up_to\x18\x05 \x01(\rR\aaddUpToB\r\n" +
+	"\tadd_up_to\x18\x05 \x01(\rR\aaddUpTo\x12\x1b\n" +
+	"\tcreate_id\x18\x06 \x01(\tR\bcreateId\x12!\n" +
+	"\fcreate_state\x18\a \x01(\tR\vcreateStateB\r\n" +
 	"\v_expect_tag\"x\n" +
 	"\x12DeleteActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +

@@ -6961,6 +6961,8 @@ type SetState struct {
 	State         []byte                 `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`                                // a JSON object
 	ExpectTag     *string                `protobuf:"bytes,6,opt,name=expect_tag,json=expectTag,proto3,oneof" json:"expect_tag,omitempty"` // empty: the actor must have no state
 	AddUpTo       uint32                 `protobuf:"varint,7,opt,name=add_up_to,json=addUpTo,proto3" json:"add_up_to,omitempty"`          // as in SetActorRequest; the reply has the resulting state
+	CreateId      string                 `protobuf:"bytes,8,opt,name=create_id,json=createId,proto3" json:"create_id,omitempty"`          // as in SetActorRequest
+	CreateState   []byte                 `protobuf:"bytes,9,opt,name=create_state,json=createState,proto3" json:"create_state,omitempty"` // a JSON object
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7042,6 +7044,20 @@ func (x *SetState) GetAddUpTo() uint32 {
 		return x.AddUpTo
 	}
 	return 0
+}
+
+func (x *SetState) GetCreateId() string {
+	if x != nil {
+		return x.CreateId
+	}
+	return ""
+}
+
+func (x *SetState) GetCreateState() []byte {
+	if x != nil {
+		return x.CreateState
+	}
+	return nil
 }
 
 // RemoveClass deletes the state of all actors of a class. Removing a processor does so for all its
@@ -13011,7 +13027,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06paused\x18\x06 \x01(\bH\x02R\x06paused\x88\x01\x01:\f\x8a\xb5\x18\b\b2\x10\x01\x18\x00 \x01B\x0e\n" +
 	"\f_concurrencyB\a\n" +
 	"\x05_rateB\t\n" +
-	"\a_paused\"\xef\x01\n" +
+	"\a_paused\"\xaf\x02\n" +
 	"\bSetState\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
@@ -13020,7 +13036,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05state\x18\x05 \x01(\fR\x05state\x12\"\n" +
 	"\n" +
 	"expect_tag\x18\x06 \x01(\tH\x00R\texpectTag\x88\x01\x01\x12\x1a\n" +
-	"\tadd_up_to\x18\a \x01(\rR\aaddUpTo:\x15\x8a\xb5\x18\x11\b3\x10\x01\x18\x01 \x00*\areplaceB\r\n" +
+	"\tadd_up_to\x18\a \x01(\rR\aaddUpTo\x12\x1b\n" +
+	"\tcreate_id\x18\b \x01(\tR\bcreateId\x12!\n" +
+	"\fcreate_state\x18\t \x01(\fR\vcreateState:\x15\x8a\xb5\x18\x11\b3\x10\x01\x18\x01 \x00*\areplaceB\r\n" +
 	"\v_expect_tag\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +

@@ -4949,6 +4949,7 @@ type ActorsQuery struct {
 	Rows          int32                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"` // the remaining fields are as in ListActorsRequest
 	PageToken     string                 `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	State         bool                   `protobuf:"varint,6,opt,name=state,proto3" json:"state,omitempty"`
+	ActorIds      []string               `protobuf:"bytes,7,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5023,6 +5024,13 @@ func (x *ActorsQuery) GetState() bool {
 		return x.State
 	}
 	return false
+}
+
+func (x *ActorsQuery) GetActorIds() []string {
+	if x != nil {
+		return x.ActorIds
+	}
+	return nil
 }
 
 // PinsQuery requests the code that open calls are pinned to.
@@ -6471,7 +6479,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\adropped\x18\x03 \x01(\x04R\adropped\x12'\n" +
 	"\x05place\x18\x04 \x01(\v2\x11.flow.v1.LogPlaceR\x05place\x12\x12\n" +
 	"\x04over\x18\x05 \x01(\bR\x04over\x12-\n" +
-	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\xb7\x01\n" +
+	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\xd4\x01\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -6479,7 +6487,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04rows\x18\x04 \x01(\x05R\x04rows\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x14\n" +
-	"\x05state\x18\x06 \x01(\bR\x05stateB\v\n" +
+	"\x05state\x18\x06 \x01(\bR\x05state\x12\x1b\n" +
+	"\tactor_ids\x18\a \x03(\tR\bactorIdsB\v\n" +
 	"\t_actor_id\")\n" +
 	"\tPinsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\\\n" +

@@ -31,25 +31,21 @@ func coldEnvironments(ctx context.Context, o options, dir string, r *Report) err
 		progress("environment: SKIPPED, because %s would be used instead of the node's own copy of uv", uv)
 		return nil
 	}
-	defer setenv("PIP_NO_CACHE_DIR", "1")() // the node passes it on to uv
 	repository := filepath.Join(dir, "django-project")
 	if err := commitEmptyModule(ctx, repository); err != nil {
 		return err
 	}
 	names := []string{"pip", "uv, including its own install", "uv"}
 	costs := make([][]buildCost, len(names))
-	for range o.builds {
-		cache := filepath.Join(dir, "source")
+	for round := range o.builds {
+		cache := filepath.Join(dir, fmt.Sprint("source-", round))
 		for i, name := range names {
 			progress("building a Django environment with %s", name)
-			cost, err := buildEnvironment(ctx, source.Config{Dir: cache, PipOnly: i == 0}, repository)
+			cost, err := buildEnvironment(ctx, source.Config{Dir: cache, PipOnly: i == 0}, repository, filepath.Join(cache, fmt.Sprint("build-", i)))
 			if err != nil {
 				return fmt.Errorf("build a Django environment with %s: %w", name, err)
 			}
 			costs[i] = append(costs[i], cost)
-		}
-		if err := os.RemoveAll(cache); err != nil {
-			return err
 		}
 	}
 	pip := medianCost(costs[0])
@@ -65,8 +61,15 @@ func coldEnvironments(ctx context.Context, o options, dir string, r *Report) err
 	return nil
 }
 
-// buildEnvironment builds the environment as a node does, checks its installer, and removes it.
-func buildEnvironment(ctx context.Context, config source.Config, repository string) (buildCost, error) {
+// buildEnvironment builds the environment as a node does, and checks its installer. scratch is a new
+// directory for the installer's cache. The environment is moved there afterwards, because deleting
+// thousands of files would slow down the next build.
+func buildEnvironment(ctx context.Context, config source.Config, repository, scratch string) (buildCost, error) {
+	if err := os.MkdirAll(scratch, 0o700); err != nil {
+		return buildCost{}, err
+	}
+	defer setenv("PIP_CACHE_DIR", filepath.Join(scratch, "cache"))()
+	defer setenv("UV_CACHE_DIR", filepath.Join(scratch, "cache"))()
 	s, err := source.New(config)
 	if err != nil {
 		return buildCost{}, err
@@ -85,7 +88,7 @@ func buildEnvironment(ctx context.Context, config source.Config, repository stri
 	if (string(used) == "pip") != config.PipOnly {
 		return cost, fmt.Errorf("the packages were installed with %s", used)
 	}
-	return cost, os.RemoveAll(filepath.Dir(filepath.Dir(e.Interpreter)))
+	return cost, os.Rename(filepath.Dir(filepath.Dir(e.Interpreter)), filepath.Join(scratch, "environment"))
 }
 
 func commitEmptyModule(ctx context.Context, dir string) error {

@@ -36,6 +36,10 @@ func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse
 		page.Actors = append(page.Actors, info)
 		return page, nil
 	}
+	if len(q.ActorIds) > 0 {
+		page.Actors = actorsByID(view, class, q)
+		return page, nil
+	}
 	after, err := keyAfter(op, q.PageToken)
 	if err != nil {
 		return nil, err
@@ -50,6 +54,19 @@ func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse
 		page.Actors, size = append(page.Actors, info), size+len(info.State)
 	}
 	return page, nil
+}
+
+// actorsByID returns the requested actors in order, until their states fill a page.
+func actorsByID(view kv.View, class *actor.Class, q *messages.ActorsQuery) (found []*messages.ActorInfo) {
+	size := 0
+	for _, name := range q.ActorIds {
+		id := keyed.ID{Scope: class.Scope, Name: name}
+		info := describeActor(view, class, id, actor.Load(view, id), q.State)
+		if found, size = append(found, info), size+len(info.State); size >= messages.MaxSome {
+			break
+		}
+	}
+	return found
 }
 
 func describeActor(view kv.View, class *actor.Class, id keyed.ID, state actor.State, withState bool) *messages.ActorInfo {

@@ -29,7 +29,7 @@ type class struct {
 	name      string
 }
 
-// List returns a page of the actors of a class that have state.
+// List returns a page of the actors of a class that have state, or the actors with the given IDs.
 func (s *Actors) List(ctx context.Context, request *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error) {
 	const op = "list actors of"
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
@@ -39,11 +39,19 @@ func (s *Actors) List(ctx context.Context, request *connect.Request[messages.Lis
 	if err != nil {
 		return nil, err
 	}
+	if len(m.ActorIds) > messages.MaxPageRows {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the request has %d actor IDs (limit %d)", len(m.ActorIds), messages.MaxPageRows)
+	}
+	for _, id := range m.ActorIds {
+		if err := checkKey(op, subject, "actor ID", id); err != nil {
+			return nil, err
+		}
+	}
 	c, err := s.class(bounded, op, m.Class)
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
-	page, err := s.page(bounded, c, &messages.ActorsQuery{Rows: int32(rows), PageToken: m.PageToken, State: m.State})
+	page, err := s.page(bounded, c, &messages.ActorsQuery{Rows: int32(rows), PageToken: m.PageToken, State: m.State, ActorIds: m.ActorIds})
 	return rpc.Respond(page, rpc.Annotate(ctx, err, op, subject))
 }
 
@@ -63,7 +71,16 @@ func (s *Actors) Set(ctx context.Context, request *connect.Request[messages.SetA
 	if m.AddUpTo > 0 && !access.IsResultStore(m.Class) {
 		return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "the field add_up_to can be used only with a Celery result store")
 	}
-	return rpc.Respond(s.actor(ctx, op, m.Class, m.ActorId, &messages.SetState{Replace: true, State: state, ExpectTag: m.ExpectTag, AddUpTo: m.AddUpTo}))
+	change := &messages.SetState{Replace: true, State: state, ExpectTag: m.ExpectTag, AddUpTo: m.AddUpTo, CreateId: m.CreateId}
+	if m.CreateId != "" || m.CreateState != "" {
+		if m.AddUpTo == 0 || m.CreateId == "" {
+			return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "to create a second actor, set create_id, create_state and add_up_to")
+		}
+		if change.CreateState, err = parseState(op, subjectOf(m.Class, m.CreateId), m.CreateState); err != nil {
+			return nil, err
+		}
+	}
+	return rpc.Respond(s.actor(ctx, op, m.Class, m.ActorId, change))
 }
 
 // Delete deletes an actor's state and reminders.

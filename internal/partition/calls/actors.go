@@ -188,10 +188,15 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 		deleteActor(ctx, id, 0)
 		return &messages.Reply{}, nil
 	}
-	ctx.Partition.Order++ // makes the tag unique
-	saveState(ctx, id, actor.State{Tag: fmt.Sprintf("edit/%d/%d", ctx.Now, ctx.Partition.Order), Updated: ctx.Now, JSON: c.State})
-	touchActor(ctx, id)
+	replaceState(ctx, id, c.State)
 	return &messages.Reply{}, nil
+}
+
+// replaceState writes a state that a client sent.
+func replaceState(ctx *apply.Context, id keyed.ID, state []byte) {
+	ctx.Partition.Order++ // makes the tag unique
+	saveState(ctx, id, actor.State{Tag: fmt.Sprintf("edit/%d/%d", ctx.Now, ctx.Partition.Order), Updated: ctx.Now, JSON: state})
+	touchActor(ctx, id)
 }
 
 // RemoveClass deletes a class. Its actors' state is unreachable at once, and is deleted in pieces.

@@ -244,6 +244,32 @@ func TestAdditionsConflictOnlyWithReplacements(t *testing.T) {
 	w.Refuse(messages.Conflict, "has changed", set(`{"c":1}`, tag, 2))
 }
 
+func TestAdditionAndCreationAreAtomic(t *testing.T) {
+	w := cartWorld(t)
+	add := func(attribute, id, state string) *messages.SetState {
+		return &messages.SetState{Processor: "P", Class: "Cart", ActorId: "ada", Replace: true, State: []byte(attribute), AddUpTo: 2, CreateId: id, CreateState: []byte(state)}
+	}
+	w.Refuse(messages.Conflict, "has changed", add(`{"a":1}`, "bob", `{}`))
+	w.Do(&messages.SetState{Processor: "P", Class: "Cart", ActorId: "ada", Replace: true, State: []byte(`{}`)})
+	w.Do(add(`{"a":1}`, "bob", `{"n":1}`))
+	w.Refuse(messages.Conflict, "already exists", add(`{"x":1}`, "bob", `{}`))
+	w.Refuse(messages.Conflict, "already exists", add(`{"x":1}`, "ada", `{}`))
+	w.Refuse(messages.Conflict, "already has this attribute", add(`{"a":2}`, "eve", `{}`))
+	w.Refuse(messages.Invalid, "JSON object", add(`{"x":1}`, "eve", ``))
+	w.Do(add(`{"b":2}`, "cy", `{"n":2}`))
+	w.Refuse(messages.Conflict, "limit 2", add(`{"x":1}`, "eve", `{}`))
+
+	page, err := partition.Actors(w.State, &messages.ActorsQuery{Processor: "P", Class: "Cart", State: true, ActorIds: []string{"cy", "eve", "ada", "bob"}})
+	if err != nil || len(page.Actors) != 4 || page.Total != 3 {
+		t.Fatalf("actors = %v, %v", page, err)
+	}
+	for i, want := range []string{`{"n":2}`, "", `{"a":1,"b":2}`, `{"n":1}`} {
+		if got := page.Actors[i]; got.State != want {
+			t.Errorf("state of %s = %q, want %q", got.ActorId, got.State, want)
+		}
+	}
+}
+
 func TestStateOutlivesSocketsButNotItsClass(t *testing.T) {
 	for _, remove := range []proto.Message{&messages.RemoveClass{Processor: "P", Class: "Cart"}, &messages.RemoveProcessor{Processor: "P"}} {
 		w := cartWorld(t, func(c *messages.ConfigureSocket) { c.Expire = 10_000 })

@@ -51,7 +51,7 @@ class Manifest(Protocol):
 def load(manifest: Manifest) -> None:
     """Starts the application as `celery worker` starts a child process."""
     if tuple(celery.VERSION[:2]) < _MIN_VERSION:
-        raise Refused(f"Celery {celery.__version__} is too old; put celery>=5.3 in the repository's requirements")
+        raise Refused(f"Celery {celery.__version__} is not supported; add celery>=5.3 to your project's requirements")
     app = find_app(manifest.target)
     if not isinstance(app, celery.Celery):
         raise Refused(f"{manifest.target} is a {type(app).__name__}, not a Celery application; specify the application as MODULE:ATTRIBUTE")
@@ -85,13 +85,15 @@ def _check_settings(app: Any, prefix: str) -> None:
     if transport is not Transport and str(transport).replace(":", ".") != "elasticcode.celery.Transport":
         if app.conf.broker_transport and "+" in str(app.conf.broker_url).partition("://")[0]:
             raise Refused("Celery ignores broker_transport, because the scheme of broker_url contains a +; remove the broker_url setting")
-        raise Refused('the application publishes to another broker; set broker_transport = "elasticcode.celery:Transport" (CELERY_BROKER_TRANSPORT in Django)')
+        raise Refused(
+            'the Celery application is not configured to send its tasks to Flow; set broker_transport = "elasticcode.celery:Transport" (CELERY_BROKER_TRANSPORT in Django)'
+        )
     if _celery_messages.prefix_of(app.conf.broker_transport_options) != prefix:
-        raise Refused(f'--prefix and the transport option differ; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
+        raise Refused(f'--prefix does not match the prefix in the Celery settings; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
     if app.conf.task_protocol != 2:
         raise Refused("task protocol 1 is not supported; set task_protocol = 2")
     if str(app.conf.result_backend).startswith("rpc"):
-        raise Refused('rpc:// results are not supported; set result_backend = "elasticcode.celery:Backend"')
+        raise Refused('the rpc:// result backend is not supported; set result_backend = "elasticcode.celery:Backend"')
 
 
 def _start(app: Any, manifest: Manifest, queues: list[str]) -> Executor:
@@ -167,12 +169,12 @@ def _warnings(app: Any, default_queues: list[str]) -> Iterator[str]:
     if app.conf.worker_pool not in ("prefork", "solo"):
         yield f"worker_pool {app.conf.worker_pool} has no effect: each worker process runs one task at a time"
     for step in sorted(getattr(step, "__name__", str(step)) for steps in app.steps.values() for step in steps):
-        yield f"bootstep {step} does not run; use the signal worker_process_init"
+        yield f"bootstep {step} will not run, because Flow does not support bootsteps; move its code to a handler of the signal worker_process_init"
     for name, queue in sorted(app.amqp.queues.items()):
         if queue.exchange and queue.exchange.type == "fanout":
-            yield f"broadcast queue {queue.alias or name} is not supported; send one task to each queue"
+            yield f"broadcast queue {queue.alias or name} is not supported; send the task to each queue separately"
     for queue in sorted({_queue_of(app, task) for task in app.tasks.values()} - {"", *default_queues}) if default_queues else ():
-        yield f"tasks are routed to queue {queue}, which this processor does not serve; add it to -Q, or spawn another processor"
+        yield f"some tasks are routed to queue {queue}, but this processor does not read that queue; list all queues with -Q, or spawn another processor with -Q {queue}"
 
 
 def _queue_of(app: Any, task: Any) -> str:

@@ -17,7 +17,7 @@ _HINT = "run `celery beat` instead of --beat"
 def entries(app: Any) -> dict[str, Mapping[str, Any]]:
     """Returns the application's entries, and the cleanup that `celery beat` would add."""
     if not str(app.conf.beat_scheduler).startswith("celery.beat"):
-        raise Refused(f"--beat cannot read the schedules of {app.conf.beat_scheduler}; {_HINT}")
+        raise Refused(f"--beat supports only the beat_schedule setting, but the application uses the scheduler {app.conf.beat_scheduler}; {_HINT}")
     found = dict(app.conf.beat_schedule or {})
     if app.conf.result_expires and app.conf.result_backend and not app.backend.supports_autoexpire:
         found.setdefault("celery.backend_cleanup", {"task": "celery.backend_cleanup", "schedule": schedules.crontab("0", "4")})
@@ -33,10 +33,10 @@ def socket_fields(app: Any, name: str, entry: Mapping[str, Any]) -> dict[str, An
             raise Refused(f"the interval of beat entry {name!r} is not a whole number of seconds; {_HINT}")
         return {**fields, "interval": int(schedule.seconds)}
     if type(schedule) is not schedules.crontab:
-        raise Refused(f"beat entry {name!r} is neither a crontab nor a plain interval; {_HINT}")
+        raise Refused(f"beat entry {name!r} has an unsupported schedule: --beat supports only crontabs, and intervals without relative=True; {_HINT}")
     cron = ["*" if len(values := getattr(schedule, field)) == count else ",".join(map(str, sorted(values))) for field, count in _FIELDS]
     if cron[2] != "*" and cron[4] != "*":  # Celery needs both to match, and cron needs either
-        raise Refused(f"beat entry {name!r} sets both day_of_month and day_of_week, but a cron schedule cannot require both to match; {_HINT}")
+        raise Refused(f"beat entry {name!r} sets both day_of_month and day_of_week, which --beat does not support; {_HINT}")
     return {**fields, "cron": " ".join(cron), "timezone": str(app.timezone)}
 
 

@@ -93,7 +93,7 @@ def send(prefix: str, message: Mapping[str, Any], key: str, priority: int | None
     try:
         _dispatch.enqueue(request, json.dumps([message]), timeout)
     except NotFound as error:
-        raise NotFound(f"no processor serves task {headers['task']} in queue {queue}; deploy it with `flowcli spawn --celery APP -Q {queue}` ({error})") from None
+        raise NotFound(f"task {headers['task']} is not deployed for queue {queue}; deploy it with `flowcli spawn --celery APP -Q {queue}` ({error})") from None
     except Refused as error:
         if not (is_repeated() and error._kind == "CONFLICT"):  # an earlier attempt sent it, with another ETA or argument
             raise

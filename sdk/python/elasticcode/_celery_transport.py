@@ -51,10 +51,10 @@ class Channel(virtual.Channel):
         if exchange and exchange.endswith(_CONTROL):
             return self._control(self.Message(self._encoded(message, "", routing_key), channel=self).decode())
         if "task" not in message["headers"]:
-            raise NotSupported("messages other than task messages in protocol version 2", "task_protocol = 2, and a result backend other than rpc://")
+            raise NotSupported("task protocol 1, or messages that are not tasks", "task_protocol = 2 and a result backend other than rpc://")
         queues = sorted(self._lookup(exchange, routing_key)) if exchange else [routing_key]
         if not queues:
-            raise NotSupported(f"broadcasts or routing through the exchange {exchange}", "a route that names a queue")
+            raise NotSupported(f"broadcasts or routing through the exchange {exchange}", "a route that sends the task directly to a queue")
         key = message["properties"]["delivery_tag"]
         for index, queue in enumerate(queues):
             _celery_messages.send(self._prefix, self._encoded(message, key, queue), f"{key}-{index}" if index else key)
@@ -76,12 +76,15 @@ class Channel(virtual.Channel):
 
     def basic_consume(self, queue: str, *args: Any, **kwargs: Any) -> None:
         if not (queue.endswith(_CONTROL) and ".reply." in queue):
-            raise NotSupported("consumers, such as `celery worker`, Flower and rpc:// results", "`flowcli spawn --celery`, the web UI and elasticcode.celery:Backend")
+            raise NotSupported(
+                "consuming messages from a queue",
+                "`flowcli spawn --celery` instead of `celery worker`, the web UI instead of Flower, and elasticcode.celery:Backend instead of rpc://",
+            )
         super().basic_consume(queue, *args, **kwargs)
 
     def _get(self, queue: str, timeout: float | None = None) -> dict[str, Any]:
         if not queue.endswith(_CONTROL):
-            raise NotSupported("reading a queue, as rpc:// results do", "elasticcode.celery:Backend")
+            raise NotSupported("reading messages from a queue", "elasticcode.celery:Backend if your result backend is rpc://")
         if not _replies.get(queue):
             raise Empty
         return _replies[queue].pop(0)

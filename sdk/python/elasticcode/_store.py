@@ -11,6 +11,7 @@ from . import _client
 from .errors import Refused
 
 _MAX_KEY = 256  # bytes of an actor's ID
+_MAX_READ = 1000  # keys in one request
 _CHUNK = 250_000  # characters of JSON; an actor's state has at most 256 KiB
 
 
@@ -24,6 +25,12 @@ class Store:
         """Returns a key's state and tag. Both are empty if the key does not exist."""
         actor = self._request("Get", key)
         return json.loads(actor.get("state") or "{}"), actor.get("tag", "")
+
+    def read_some(self, keys: list[str]) -> list[dict[str, Any]]:
+        """Returns the states of as many of the first keys as fit in one response, which is at least one."""
+        ids = [_actor_id(key) for key in keys[:_MAX_READ]]
+        page = _client.current().ask("Actors/List", {"class": self._socket, "actorIds": ids, "state": True})
+        return [json.loads(actor.get("state") or "{}") for actor in page.get("actors") or [{}]]  # a new store has no actors yet
 
     def write(self, key: str, state: dict[str, Any], tag: str | None = None) -> bool:
         """Sets a key's state. With a tag, it returns False if the key has changed since it was read.
@@ -44,8 +51,20 @@ class Store:
         Returns None if the state was replaced after the tag was read, or already has `limit` attributes. Other additions
         cause no conflict.
         """
+        return self._add(key, name, value, expectTag=tag, addUpTo=limit)
+
+    def add_and_create(self, key: str, name: str, value: Any, limit: int, new_key: str, new_value: str | bytes) -> dict[str, Any] | None:
+        """Adds an attribute to a key's state and creates another key in one write, and returns the first key's state.
+
+        Returns None if either change is impossible, or if the new value needs chunks. After a lost response, the reason
+        may be that this write has already made both changes.
+        """
+        state = _single_state(new_value)
+        return state and self._add(key, name, value, addUpTo=limit, createId=_actor_id(new_key), createState=json.dumps(state))
+
+    def _add(self, key: str, name: str, value: Any, **fields: Any) -> dict[str, Any] | None:
         try:
-            actor = self._request("Set", key, state=json.dumps({name: value}), expectTag=tag, addUpTo=limit)
+            actor = self._request("Set", key, state=json.dumps({name: value}), **fields)
         except Refused as error:
             if error._kind != "CONFLICT":
                 raise
@@ -57,12 +76,20 @@ class Store:
         """Returns what set() stored, or None."""
         return self.get_with_tag(key)[0]
 
+    def get_all(self, keys: list[str]) -> list[str | bytes | None]:
+        """Returns what get() would for each key."""
+        values: list[str | bytes | None] = []
+        while len(values) < len(keys):
+            values += map(self.value_of, self.read_some(keys[len(values) :]))
+        return values
+
     def get_with_tag(self, key: str) -> tuple[str | bytes | None, str]:
         """Returns what get() does, and the tag for a conditional set()."""
         state, tag = self.read(key)
-        return self._value_of(state), tag
+        return self.value_of(state), tag
 
-    def _value_of(self, state: dict[str, Any]) -> str | bytes | None:
+    def value_of(self, state: dict[str, Any]) -> str | bytes | None:
+        """Returns the value that set() stored as this state, and reads its chunks if it has any."""
         if "chunks" not in state:
             return base64.b64decode(state["base64"]) if "base64" in state else state.get("text")
         chunks = [self.read(chunk)[0].get("base64") for chunk in _chunk_keys(state)]
@@ -73,12 +100,10 @@ class Store:
 
     def set(self, key: str, value: str | bytes, tag: str | None = None) -> bool:
         """Stores a value of any size. The tag and the result are those of write()."""
-        if isinstance(value, str) and len(json.dumps(value)) <= _CHUNK:
-            return self.write(key, {"text": value}, tag)
+        if single := _single_state(value):
+            return self.write(key, single, tag)
         data = value.encode() if isinstance(value, str) else value
         text = base64.b64encode(data).decode()
-        if len(text) <= _CHUNK and not isinstance(value, str):
-            return self.write(key, {"base64": text}, tag)
         # The chunks of different values have different keys, so a reader never combines two values.
         state = {"chunks": -(-len(text) // _CHUNK), "digest": hashlib.sha256(key.encode() + data).hexdigest(), "is_text": isinstance(value, str)}
         for index, chunk in enumerate(_chunk_keys(state)):
@@ -91,9 +116,18 @@ class Store:
             self._request("Delete", each)
 
     def _request(self, method: str, key: str, **fields: Any) -> dict[str, Any]:
-        if len(key.encode()) > _MAX_KEY:
-            key = hashlib.sha256(key.encode()).hexdigest()
-        return _client.current().ask("Actors/" + method, {"class": self._socket, "actorId": key, **fields})
+        return _client.current().ask("Actors/" + method, {"class": self._socket, "actorId": _actor_id(key), **fields})
+
+
+def _actor_id(key: str) -> str:
+    return key if len(key.encode()) <= _MAX_KEY else hashlib.sha256(key.encode()).hexdigest()
+
+
+def _single_state(value: str | bytes) -> dict[str, Any] | None:
+    """Returns the state that holds a value, or None if the value needs chunks."""
+    if isinstance(value, str):
+        return {"text": value} if len(json.dumps(value)) <= _CHUNK else None
+    return {"base64": base64.b64encode(value).decode()} if len(value) <= _CHUNK // 4 * 3 else None
 
 
 def _chunk_keys(state: dict[str, Any]) -> list[str]:

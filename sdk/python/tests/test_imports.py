@@ -17,7 +17,7 @@ ORDER = """
     network _objects decorators _node _local_calls testing _pytest __init__
 """.split()
 # These modules need Celery, and nothing else imports them.
-CELERY = "_celery_messages _celery_transport _celery_backend _celery_executor _celery_beat _celery_app celery".split()
+CELERY = "_celery_messages _celery_transport _celery_prefetch _celery_backend _celery_executor _celery_beat _celery_app celery".split()
 ORDER += ["_store", *CELERY]
 
 

@@ -1935,6 +1935,7 @@ export interface ListActorsRequest {
   rows?: number;
   pageToken?: string;
   state?: boolean;
+  actorIds?: string[];
 }
 
 export interface ListActorsResponse {
@@ -1974,6 +1975,8 @@ export interface SetActorRequest {
   state?: string;
   expectTag?: string;
   addUpTo?: number;
+  createId?: string;
+  createState?: string;
 }
 
 export interface DeleteActorRequest {

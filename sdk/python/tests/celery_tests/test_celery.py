@@ -25,7 +25,7 @@ from celery import Celery, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, _celery_app, _celery_beat, _celery_transport, _client, _store, testing  # noqa: E402
+from elasticcode import NotFound, Refused, _celery_app, _celery_beat, _celery_prefetch, _celery_transport, _client, _store, testing  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
 TIMEOUT = 120  # seconds; it only stops a test that hangs
@@ -85,7 +85,7 @@ class Tasks(unittest.TestCase):
         self.assertEqual(socket(calls_of(result.id)[0]["socket"])["ratelimit"], "30/m")
 
     def test_an_unknown_task_or_queue_raises_in_the_caller(self):
-        with self.assertRaisesRegex(NotFound, "no processor serves task shop.ad in queue celery"):
+        with self.assertRaisesRegex(NotFound, "task shop.ad is not deployed for queue celery"):
             shop.app.send_task("shop.ad")
         with self.assertRaisesRegex(NotFound, "-Q other"):
             shop.add.apply_async((1, 2), queue="other")
@@ -181,12 +181,12 @@ class Results(unittest.TestCase):
         self.assertEqual(result.get(TIMEOUT), list(range(size)))
 
     def test_concurrent_members_count_once_when_responses_are_lost(self):
-        group_id, size, body, add = str(uuid.uuid4()), 200, shop.same.s(), _store.Store.add
+        group_id, size, body, add = str(uuid.uuid4()), 200, shop.same.s(), _store.Store._add
         result, values = body.freeze(), [n if n % 3 else "long" * 100 for n in range(size)]
 
-        def add_twice(*arguments):
-            add(*arguments)
-            return add(*arguments)
+        def add_twice(*arguments, **fields):
+            add(*arguments, **fields)
+            return add(*arguments, **fields)
 
         def complete(first):
             backend = Backend(app=shop.app)
@@ -195,10 +195,92 @@ class Results(unittest.TestCase):
                 backend.mark_as_done(request.id, values[index], request)
 
         shop.app.backend.set_chord_size(group_id, size)
-        with mock.patch.object(_store.Store, "add", add_twice), ThreadPoolExecutor(4) as pool:
+        with mock.patch.object(_store.Store, "_add", add_twice), ThreadPoolExecutor(4) as pool:
             list(pool.map(complete, range(4)))
         self.assertEqual(result.get(TIMEOUT), values)
         self.assertEqual(len(calls_of(result.id)), 1)
+
+
+class Batches(unittest.TestCase):
+    """Counts the requests of a caller's backend. The prefetcher's clock advances only when a test says so."""
+
+    def setUp(self):
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        self.clock = stack.enter_context(mock.patch.object(_celery_prefetch, "monotonic", return_value=100.0))
+        self.requests = stack.enter_context(mock.patch.object(_client.current(), "ask", wraps=_client.current().ask))
+        self.worker = Backend(app=shop.app)
+        self.caller = Backend(app=shop.app)
+        stack.enter_context(mock.patch.object(type(shop.app), "backend", self.caller))
+
+    def waiting(self, count):
+        return [shop.same.s(n).set(countdown=3600) for n in range(count)]
+
+    def finished(self, values):
+        results = [task.delay() for task in self.waiting(len(values))]
+        for result, value in zip(results, values):
+            self.worker.mark_as_done(result.id, value)
+        self.requests.reset_mock()
+        return results
+
+    def test_results_that_are_read_in_order_share_requests(self):
+        results = self.finished(range(70))
+        self.assertEqual([result.get(TIMEOUT) for result in results], list(range(70)))
+        self.assertEqual(self.requests.call_count, 2)
+
+    def test_a_join_reads_results_that_exceed_one_response(self):
+        values = [str(n) * 240_000 for n in range(8)]
+        self.assertEqual(shop.app.ResultSet(self.finished(values)).join_native(TIMEOUT), values)
+        self.assertEqual(self.requests.call_count, 2)
+
+    def test_a_prefetched_state_that_can_change_is_read_again(self):
+        first, pending, failed = (task.delay() for task in self.waiting(3))
+        self.worker.mark_as_failure(failed.id, KeyError())
+        self.assertEqual(first.state, "PENDING")
+        for result in (pending, failed):
+            self.worker.mark_as_done(result.id, 1)
+            self.assertEqual(result.state, "SUCCESS")
+
+    def test_a_prefetched_result_can_be_forgotten(self):
+        first, here, elsewhere = self.finished(range(3))
+        first.get(TIMEOUT)
+        here.forget()
+        self.assertEqual(here.state, "PENDING")
+        self.worker.forget(elsewhere.id)
+        self.clock.return_value += 1
+        self.assertEqual(elsewhere.state, "PENDING")
+
+    def test_one_request_checks_the_header_of_a_chord(self):
+        body = chord(self.waiting(10))(shop.same.s())
+        self.requests.reset_mock()
+        body.parent.maybe_throw()
+        self.assertEqual(self.requests.call_count, 1)
+
+    def test_a_member_is_not_pending_after_a_newer_read_or_a_pause(self):
+        for then in (lambda: self.caller.get_state("other"), lambda: self.clock.configure_mock(return_value=100.01)):
+            first, second = group(self.waiting(2)).delay().results
+            self.assertEqual(first.state, "PENDING")
+            self.worker.mark_as_done(second.id, 1)
+            then()
+            self.assertEqual(second.state, "SUCCESS")
+
+    def test_only_a_wait_with_later_tasks_polls_slowly(self):
+        results = [task.delay() for task in self.waiting(5)]
+        self.assertFalse(results[0].ready())
+        self.assertGreater(self.caller._prefetcher.backlog(), 0)
+        self.assertFalse(self.waiting(1)[0].delay().ready())
+        self.assertEqual(self.caller._prefetcher.backlog(), 0)
+
+    def test_one_request_stores_and_counts_a_member(self):
+        body = shop.same.s()
+        result = chord(self.waiting(2))(body)
+        first, last = (Context(id=member.id, group=result.parent.id, group_index=n, chord=body.set(task_id=result.id)) for n, member in enumerate(result.parent))
+        self.requests.reset_mock()
+        self.worker.mark_as_done(first.id, "a", first)
+        self.assertEqual(self.requests.call_count, 1)
+        self.assertEqual(self.worker.get_result(first.id), "a")
+        self.worker.mark_as_done(last.id, "b", last)
+        self.assertEqual(result.get(TIMEOUT), ["a", "b"])
 
 
 class Control(unittest.TestCase):
@@ -233,7 +315,7 @@ class Control(unittest.TestCase):
     def test_unsupported_features_name_the_alternative(self):
         self.assertRaisesRegex(NotSupported, "flowcli ls calls --state running", shop.app.control.inspect().active)
         self.assertRaisesRegex(NotSupported, "flowcli task cancel", shop.app.control.purge)
-        self.assertRaisesRegex(NotSupported, "names a queue", shop.add.apply_async, (1, 2), queue=Broadcast("all"))
+        self.assertRaisesRegex(NotSupported, "directly to a queue", shop.add.apply_async, (1, 2), queue=Broadcast("all"))
         with shop.app.connection() as connection:
             self.assertRaisesRegex(NotSupported, "flowcli spawn --celery", shop.app.amqp.TaskConsumer(connection).consume)
 
