@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 	"runtime/debug"
-	"runtime/metrics"
+	runtimemetrics "runtime/metrics"
 	"time"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
@@ -22,9 +22,9 @@ func (n *Node) releaseIdleMemory(ctx context.Context) {
 		return
 	}
 	var bursts burstDetector
-	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	allocated := []runtimemetrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	for wake.After(ctx, idleInterval); ctx.Err() == nil; wake.After(ctx, idleInterval) {
-		if metrics.Read(allocated); bursts.ended(allocated[0].Value.Uint64()) {
+		if runtimemetrics.Read(allocated); bursts.ended(allocated[0].Value.Uint64()) {
 			n.store.DropCaches()
 			debug.FreeOSMemory()
 		}
