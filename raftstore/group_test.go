@@ -379,7 +379,7 @@ func TestGroupGoesOnWhileMostDisksHaveRoom(t *testing.T) {
 	free.Store(1 << 20)
 	eventually(t, "new work to be refused, for want of room on a and b", func() bool {
 		err := try()
-		return errors.Is(err, messages.Exhausted) && strings.Contains(err.Error(), "below the reserve on a, b;")
+		return errors.Is(err, messages.Exhausted) && strings.Contains(err.Error(), "too little free space on a, b, so")
 	})
 	shorts.Delete(messages.NodeID("b"))
 	eventually(t, "new work to be taken, with the leader's disk alone short", func() bool { return try() == nil })

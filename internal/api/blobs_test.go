@@ -182,7 +182,7 @@ func TestMissingBlobDoesNotLookLikeACompletedCall(t *testing.T) {
 	s.Mu.Lock()
 	s.BlobsLost = true
 	s.Mu.Unlock()
-	check(400, "lost data")
+	check(400, "uploaded for an argument is no longer available")
 
 	s.Mu.Lock()
 	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {

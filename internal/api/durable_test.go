@@ -150,7 +150,7 @@ func TestOneMailboxCanBePausedAndOverridden(t *testing.T) {
 	s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, id), 200, `"state":"finished"`)
 	s.expect("Access/ListAudit", `{}`, 200, "mailbox acme")
 
-	s.expect("Mailboxes/List", `{"socket": "shop.rows"}`, 400, "no keyed mailboxes")
+	s.expect("Mailboxes/List", `{"socket": "shop.rows"}`, 400, "all share one mailbox")
 	s.expect("Mailboxes/Update", `{"socket": "shop.export", "key": "acme"}`, 400, "no change")
 	s.expect("Mailboxes/Update", `{"socket": "shop.export", "key": "acme", "rate": "fast"}`, 400, "N/s")
 	s.expect("Mailboxes/Update", `{"socket": "shop.Cart.add", "key": "ada", "concurrency": 2}`, 400, "only be paused")

@@ -21,7 +21,7 @@ func TestWhatIsNoRequestIsAnsweredInWords(t *testing.T) {
 		status                   int
 		says                     string
 	}{
-		{"POST", run, "application/json", `{"socket":"x","data":[3]}`, 400, `data must be a string that contains JSON: "data": "[3]"`},
+		{"POST", run, "application/json", `{"socket":"x","data":[3]}`, 400, `data must be a string that contains JSON; for example, write "data": "[3]"`},
 		{"POST", run, "application/json", `{"socket":"x","dta":"3"}`, 400, `line 1, column 15: unknown field "dta"; did you mean "data"?`},
 		{"POST", run, "application/json", `{"socket":3}`, 400, `line 1, column 11: invalid value for string field socket: 3; expected {"socket": "…", "data": "[1, 2]", "positional": ["…"], …}`},
 		{"POST", run, "application/json", "{\n'socket':'x'}", 400, `the body is not JSON: invalid character '\'' looking for beginning of object key string (line 2, column 1); expected {"socket": "…"`},

@@ -15,7 +15,7 @@ func TestBlobStoreIsValidated(t *testing.T) {
 	w := latestLevel(t)
 	w.refused(set("file:///b", ""), messages.Invalid, "s3://BUCKET")
 	w.refused(set("s3:///b#c", ""), messages.Invalid, "s3://BUCKET")
-	w.refused(set("", "aws"), messages.Invalid, "requires an S3 store")
+	w.refused(set("", "aws"), messages.Invalid, "the blob store has no S3 address")
 	w.refused(set("s3:///b", "aws"), messages.NotFound, "secret")
 	w.do(&messages.Create{Object: &messages.Object{Id: id("secret"), Name: "aws", Kind: messages.Kind_KIND_SECRET, Spec: &messages.Object_Secret{Secret: &messages.Secret{Sealed: []byte("x")}}}})
 	w.do(set("s3:///b", "aws"))

@@ -72,7 +72,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 	if w.deployed() != "p@a=2 p@b=2" || w.get(messages.Kind_KIND_NODE, "b").GetNode().DownSince != 0 {
 		t.Errorf("back: %s", w.deployed())
 	}
-	w.refused(&messages.NodeUp{Node: nodeInfo("b", 1, 2)}, messages.Conflict, "boot 1")
+	w.refused(&messages.NodeUp{Node: nodeInfo("b", 1, 2)}, messages.Conflict, "start number 1")
 	version := w.get(messages.Kind_KIND_NODE, "b").Version
 	w.do(&messages.NodeUp{Node: nodeInfo("b", 2, 2)})
 	if w.get(messages.Kind_KIND_NODE, "b").Version != version {

@@ -18,7 +18,7 @@ func TestUnusableBlobStoreIsRejected(t *testing.T) {
 	defer store.Close()
 	w, host := readyWorld(t, 1), store.Listener.Addr().String()
 	for address, want := range map[string]string{
-		"s3://" + host + "/bucket?tls=false": "cannot write a test object: AccessDenied",
+		"s3://" + host + "/bucket?tls=false": "cannot write a test object in the S3 bucket: AccessDenied",
 		"s3://key:pass@" + host + "/bucket":  "must not contain a password",
 		"/var/blobs":                         "s3://BUCKET",
 	} {

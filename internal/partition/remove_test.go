@@ -89,7 +89,7 @@ func TestRemovedProcessorGoesWithItsLastSocket(t *testing.T) {
 	w.Do(&messages.RemoveSocket{Socket: "A"})
 	w.Ok(s)
 	w.Is("a", IsFinished)
-	w.Refuse(messages.Unavailable, "has not received the configuration", &messages.Grant{Session: "n1/1", Slot: "0", Processor: "P", Commit: "c1", Window: 1})
+	w.Refuse(messages.Unavailable, "processor P is still being set up", &messages.Grant{Session: "n1/1", Slot: "0", Processor: "P", Commit: "c1", Window: 1})
 	w.Do(&messages.RemoveProcessor{Processor: "P"})
 }
 

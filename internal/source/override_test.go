@@ -40,7 +40,7 @@ func TestBadOverridesAreRefused(t *testing.T) {
 	}{
 		{&messages.Override{Function: "one", Code: "x = 1\ndef one(:\n    pass"}, messages.Invalid, "line 2"},
 		{&messages.Override{Function: "one", Code: "def other(): pass"}, messages.Invalid, "other"},
-		{&messages.Override{Function: "one", Code: "def one(): pass\ndef other(): pass"}, messages.Invalid, "only the function that it overrides"},
+		{&messages.Override{Function: "one", Code: "def one(): pass\ndef other(): pass"}, messages.Invalid, "only the function that you are replacing or adding"},
 		{&messages.Override{Function: "one", Code: "1 + 1"}, messages.Invalid, "must define"},
 		{&messages.Override{Function: "new", Code: "def new(): pass"}, messages.NotFound, "no such function"},
 		{&messages.Override{Function: "one", Code: "def one(): pass", Mixin: true}, messages.Conflict, "already"},

@@ -32,7 +32,7 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 		{imports + "@actor\nclass A:\n  items: dict = {}", "line 4: A.items is a mutable class attribute"},
 		{imports + "@actor\nclass A:\n  def __init__(self, id): pass", "line 4: A.__init__ requires the argument id"},
 		{imports + "@actor\n@dataclass\nclass A:\n  n: int", "line 5: A.n needs a default"},
-		{imports + "@actor(name=NAME)\nclass A: pass", "line 2: the name of an @actor must be a string literal"},
+		{imports + "@actor(name=NAME)\nclass A: pass", "line 2: the name of an @actor must be a valid Python identifier in quotes"},
 	}
 	for _, c := range cases {
 		functions, reason, err := parsedFunctions(module{}, func() ([]byte, error) {

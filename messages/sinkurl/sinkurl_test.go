@@ -36,7 +36,7 @@ func TestAddresses(t *testing.T) {
 		"s3://store/bucket?tls=false":                  "s3://store/bucket?tls=false",
 		"s3://10.0.0.7/bucket":                         "s3://10.0.0.7/bucket",
 		"s3://KEY@store":                               "does not include a bucket name",
-		"s3://KEY@/bucket":                             "must also include a host",
+		"s3://KEY@/bucket":                             "the S3 address needs a host",
 		"s3://bucket?endpoint=store:9000":              "endpoint must be a URL",
 		"s3://bucket?endpoint=https://me:geheim@store": "must not contain a password",
 		"s3://KEY@store/bucket?endpoint=https://other": "both a host and an endpoint",

@@ -37,7 +37,7 @@ func TestCodeOverride(t *testing.T) {
 	}
 	before := code()
 	for _, row := range []struct{ want, code string }{
-		{"line 1", "def do_this(:\n    pass"}, {"only the function that it overrides", "def other():\n    pass"}, {"only the function that it overrides", "def do_this():\n    pass\ndef more():\n    pass"},
+		{"line 1", "def do_this(:\n    pass"}, {"only the function that you are replacing or adding", "def other():\n    pass"}, {"only the function that you are replacing or adding", "def do_this():\n    pass\ndef more():\n    pass"},
 	} {
 		out := try(t, l.w, strings.Join(l.w.Addresses(), ","), "", "task", "code", "p.do_this", "-d", row.code)
 		if out.Code == 0 || !strings.Contains(out.Stderr, row.want) {

@@ -232,8 +232,8 @@ func (f flowTest) badInput() {
 		{"p1-near", "add plug -n p1-near -s one-near -t add-near"},
 		{"SOMETIMES", "add plug -n x -s one-near -t add-near --type SOMETIMES"},
 		{"used by plugs: p1-near", "delete socket -n one-near"},
-		{"no input named three", "task run -s add-near --argument three=1"},
-		{"has no gate", "task run -s one-near --argument one=1"},
+		{"no argument three that can be sent separately", "task run -s add-near --argument three=1"},
+		{"not set up to receive its arguments separately", "task run -s one-near --argument one=1"},
 	} {
 		out := try(f.T, f.w, f.address, "", strings.Fields(row.args)...)
 		if out.Code == 0 || !strings.Contains(out.Stderr, row.want) {

@@ -25,7 +25,7 @@ func TestResultOfACallThatCannotBeRead(t *testing.T) {
 	s.Leaderless = true
 	s.Mu.Unlock()
 	_, err = s.Tasks.Result(s.Within(), connect.NewRequest(&messages.ResultRequest{Id: sent.Msg.Id, Timeout: 30}))
-	if !apitest.IsKind(err, messages.Deadline) || !strings.Contains(err.Error(), "try again") || strings.Contains(err.Error(), "same key") {
+	if !apitest.IsKind(err, messages.Deadline) || !strings.Contains(err.Error(), "try again") || strings.Contains(err.Error(), "same key") || strings.Contains(err.Error(), "same idempotency key") || strings.Contains(err.Error(), "same idempotency key") {
 		t.Errorf("result gave %v", err)
 	}
 }

@@ -175,7 +175,7 @@ func TestUpdateReadsTheCodeAgainWhereItChanges(t *testing.T) {
 		"no such module":                  changed(&messages.Processor{Module: "x"}, "processor.module"),
 		"no fields to update":             changed(&messages.Processor{Branch: "dev"}),
 		"does not exist or cannot be set": changed(&messages.Processor{Branch: "dev"}, "processor.branch", "processor.nothing"),
-		"read from the repository":        changed(&messages.Processor{ResolvedCommit: "x"}, "processor.resolved_commit"),
+		"the field is read-only":          changed(&messages.Processor{ResolvedCommit: "x"}, "processor.resolved_commit"),
 	} {
 		if object, err := update(m); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v, %v", says, object, err)

@@ -115,7 +115,7 @@ func TestSkippedPartsDoNotRunImplicitly(t *testing.T) {
 	s.must(s.answer(other, "a", true))
 	second := s.rerun(&messages.RerunRequest{Id: first, From: "1", Data: apitest.Data(`7`)})
 	s.must(s.answer(second, "b", true))
-	if got := s.redrive(second, other); !strings.Contains(got[0].Error.GetReason(), "would run part 0") || got[1].Error != nil {
+	if got := s.redrive(second, other); !strings.Contains(got[0].Error.GetReason(), "part 0 was skipped on purpose") || got[1].Error != nil {
 		t.Errorf("a redrive gives %v", got)
 	}
 	third := s.rerun(&messages.RerunRequest{Id: second})

@@ -121,10 +121,10 @@ func TestClientFillsAGateOrPassesItBy(t *testing.T) {
 	other := ToGate("c", "one", "6")
 	other.Content = []byte("other")
 	w.Refuse(messages.Conflict, "already used", other)
-	w.Refuse(messages.Invalid, "no input named four", ToGate("d", "four", "5"))
+	w.Refuse(messages.Invalid, "no argument four that can be sent separately", ToGate("d", "four", "5"))
 	e := ToGate("d", "one", "5")
 	e.Socket = "E"
-	w.Refuse(messages.Invalid, "has no gate", e)
+	w.Refuse(messages.Invalid, "not set up to receive its arguments separately", e)
 	w.Send("S", "direct") // all arguments at once
 	w.Is("direct", IsRunning)
 	w.WantGate("S", "one:1 two:0")
@@ -207,7 +207,7 @@ func TestFullGateBlocksOrDropsIntoDeadLetters(t *testing.T) {
 	w.Send("E", "e3")
 	w.Is("e3", IsQueued)
 	w.Waits("e3", "backpressure: socket mod.S, the target of plug esone, is full")
-	w.Refuse(messages.Exhausted, "gate is full", ToGate("c", "one", "5"))
+	w.Refuse(messages.Exhausted, "too many values for one are already waiting", ToGate("c", "one", "5"))
 	w.Do(ToGate("c2", "two", "5")) // one pair goes
 	w.Is("e3", IsRunning)
 

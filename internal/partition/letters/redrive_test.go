@@ -35,7 +35,7 @@ func TestRedriveToARemovedGateIsRejected(t *testing.T) {
 	w := Gated(t)
 	w.Runs("E", "e", "1")
 	w.Link("G RESULT S") // removes the plugs from E and F
-	refusesToRedrive(w, latestDead(w).Id, messages.Conflict, "socket mod.S no longer collects its arguments from plugs")
+	refusesToRedrive(w, latestDead(w).Id, messages.Conflict, "socket mod.S no longer combines arguments from several sources")
 
 	w.Link(Adder)
 	if r := w.Do(&messages.RedriveDead{Ids: [][]byte{latestDead(w).Id}}).Reply.GetReplies().Replies[0]; r.Error != nil {
@@ -57,7 +57,7 @@ func TestRedriveToAFullGateIsRejected(t *testing.T) {
 	w := Gated(t, func(c *messages.ConfigureSocket) { c.MaxLength, c.Overflow = 1, "dead_letter" })
 	w.Runs("E", "e1", "1")
 	w.Runs("E", "e2", "2")
-	refusesToRedrive(w, latestDead(w).Id, messages.Exhausted, "the gate is full: too many values for input one are waiting for the function's other arguments (limit 1)")
+	refusesToRedrive(w, latestDead(w).Id, messages.Exhausted, "too many values for one are already waiting for the function's other arguments (limit 1)")
 }
 
 func TestClientArgumentIsRedrivenByName(t *testing.T) {

@@ -158,7 +158,7 @@ func TestCallsWaitForAProcessorThatIsNotKnownYet(t *testing.T) {
 	w.Do(&messages.ConfigureSocket{Socket: "Q", Name: "q", Processor: "later"})
 	w.Send("Q", "a")
 	w.Waits("a", "no worker")
-	e := w.Refuse(messages.Unavailable, "has not received the configuration", &messages.Grant{Session: "n1/1", Slot: "0", Processor: "later", Commit: "x", Window: 1})
+	e := w.Refuse(messages.Unavailable, "processor later is still being set up", &messages.Grant{Session: "n1/1", Slot: "0", Processor: "later", Commit: "x", Window: 1})
 	if e.RetryAfter == 0 || len(partition.Sessions(w.State)) != 0 {
 		t.Errorf("refused with %v, sessions %v", e, partition.Sessions(w.State))
 	}

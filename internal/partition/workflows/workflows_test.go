@@ -102,7 +102,7 @@ func TestWorkflowSentAgainIsTheSame(t *testing.T) {
 
 func TestWorkflowsAreRefusedUntilAllNodesKnowThem(t *testing.T) {
 	w := NewWorld(t)
-	w.Refuse(messages.Unavailable, "has not reached the feature level", WorkflowOf(t, "run", `"A"`, ""))
+	w.Refuse(messages.Unavailable, "workflows are not available until the upgrade", WorkflowOf(t, "run", `"A"`, ""))
 }
 
 func TestCancelStopsAllRunningSteps(t *testing.T) {

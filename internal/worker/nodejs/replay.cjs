@@ -97,11 +97,11 @@ class Coroutine {
       else missing ??= recorded;
     }
     if (missing || (unsent.size && !turn.more)) throw this.otherRequests(missing);
-    if (this.end && !turn.more) throw this.mismatch('', 'the function ended, but it was recorded as waiting');
+    if (this.end && !turn.more) throw this.mismatch('', 'the function ended during replay, but the original run was still waiting at this point');
     const { deadline = 0 } = turn;
     if (deadline === this.deadline() || deadline < 0 || anyDeadline) return;
     const [now, then] = [this.deadline(), deadline].map((time) => (time ? `${(time - turn.time) / 1e6} s` : 'none'));
-    throw this.mismatch(String(timers.next()?.site ?? ''), `the time until the next timer is ${now}, but ${then} was recorded`);
+    throw this.mismatch(String(timers.next()?.site ?? ''), `the time until the next timer is ${now} during replay, but was ${then} in the original run`);
   }
 
   /** @param {Turn} turn */

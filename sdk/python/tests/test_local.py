@@ -323,7 +323,7 @@ class Calls(unittest.TestCase):
 
     def test_an_unused_stand_in_is_reported(self):
         name = "pyfi.processors.sample.do_this"
-        with self.assertRaisesRegex(Refused, "to replace a function, use the first argument"), testing.local(sample, {name: lambda _: 1}):
+        with self.assertRaisesRegex(Refused, "to mock a function, use the first argument"), testing.local(sample, {name: lambda _: 1}):
             pass
         with self.assertRaisesRegex(Refused, "Refusal"), testing.local(sample, events={"ok": ValueError("no")}):
             pass

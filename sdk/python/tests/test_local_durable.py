@@ -235,7 +235,7 @@ class Local(unittest.TestCase):
         with self.assertRaises(testing.Stalled) as stalled:
             self.run_durable(changing)
         self.assertEqual(str(stalled.exception), f"app.f: turn 1, test_local_durable.py:{line}: app.record has other arguments than recorded: now [1], before [0]")
-        self.assertRaisesRegex(testing.Stalled, f"py:{line + 3}: the time until the next timer is 4 s, but 3 s was recorded", self.run_durable, sleepy)
+        self.assertRaisesRegex(testing.Stalled, f"py:{line + 3}: the time until the next timer is 4 s during replay, but was 3 s in the original run", self.run_durable, sleepy)
         self.assertEqual(self.recorded, [])
 
     def test_blocking_io_is_reported(self):
@@ -253,8 +253,8 @@ class Local(unittest.TestCase):
             "use `await socket.submit": lambda: record(1),
             "this_call.*uuid": lambda: record.submit(1).id,
             r"use done\(\)": lambda: record.submit(1).state,
-            "cannot choose a key": lambda: record.options(key="k").submit(1),
-            "only use the Results of its own": lambda: Result("some-id").get(),
+            "cannot set an idempotency key": lambda: record.options(key="k").submit(1),
+            "only access calls that it submitted itself": lambda: Result("some-id").get(),
             "cannot set a checkpoint": lambda: this_call().checkpoint(1),
             "only available in a method of an @actor": lambda: this_call().delete_state(),
             "was not awaited": lambda: record.submit(1),

@@ -19,7 +19,7 @@ class CommonMistakes(unittest.TestCase):
             (lambda: Result(None), "None is not a valid call ID"),
             (lambda: Result(""), "'' is not a valid call ID"),
             (lambda: f.options(key="k").map([1]), r"tree.run\(key"),
-            (lambda: pipeline([f.options(key="k")]), "cannot have a key"),
+            (lambda: pipeline([f.options(key="k")]), "cannot have its own idempotency key"),
             (lambda: f.options(tracking="t").step(), "cannot have its own tracking"),
             (lambda: Socket(f), "already a Socket"),
             (lambda: pipeline([f, [f, f]]), r"write parallel\("),

@@ -433,7 +433,7 @@ class Node(unittest.TestCase):
         self.assertIn("was answered", flowcli("workflow", "answer", sent.id, "signed", env=ann).stderr)
         self.assertEqual(sent.exception(60).path, "1")
         inner = re.search(r"1 +below +failed.*workflow show ([0-9a-f-]+)", sent.tree()).group(1)
-        self.assertRaisesRegex(ValueError, f"workflow rerun {sent.id} runs the rest of both", Result(inner).rerun)
+        self.assertRaisesRegex(ValueError, f"to resume both workflows, run `flowcli workflow rerun {sent.id}`", Result(inner).rerun)
 
         helped = pipeline([Socket("below").step().options(or_else=sample("emit_one")), sample("fail").step_without_input("later")]).submit(1)
         helped.wait_for("signed", 60)
