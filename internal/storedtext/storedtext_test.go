@@ -39,9 +39,12 @@ var readOnly = regexp.MustCompile(`_test\.go$|/partitiontest/|/model/demand/|/ch
 // notStored lists the functions that build rejections and fatal errors.
 var notStored = []string{"Errorf", "WithHint", "Fail", "panic", "invalid", "refused"}
 
-// storesRejections matches the files that can reject an app's manifest. The reason is then stored in a
-// deployment's message.
-var storesRejections = regexp.MustCompile(`/model/(app|amount|create|delete|mailbox|names|queue|schedule|socket|update)\.go$`)
+// storesRejections matches the files that can reject an app's manifest or a module's functions. The
+// reason is then stored in a status message.
+var storesRejections = regexp.MustCompile(`/model/(app|amount|create|delete|mailbox|names|queue|schedule|socket|tasks|update)\.go$`)
+
+// storedChecks lists the functions in other files whose rejections a caller can store.
+var storedChecks = []string{"CheckPresent", "lacking", "CheckSize", "neverFits", "mailboxFull", "StartChild", "unpacked", "CheckWebhook", "CheckKeySettings"}
 
 func TestStoredTextIsUnchanged(t *testing.T) {
 	found := map[string]bool{}
@@ -59,6 +62,13 @@ func TestStoredTextIsUnchanged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+	}
+	for _, name := range []string{"webhook.go", "key_settings.go"} {
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("../../messages", name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		collect(file, false, func(text string) { found["messages "+text] = true })
 	}
 	for _, text := range helperOutput() {
 		found[fmt.Sprintf("messages %q", text)] = true
@@ -92,12 +102,17 @@ func TestStoredTextIsUnchanged(t *testing.T) {
 // collect calls add for each string literal of a file that can reach the store. It reports a Text
 // as a whole, so that the test also pins which wording belongs to which level.
 func collect(file *ast.File, rejections bool, add func(string)) {
+	var check *ast.FuncDecl // the last of storedChecks that was entered
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.ImportSpec:
 			return false
+		case *ast.FuncDecl:
+			if slices.Contains(storedChecks, n.Name.Name) {
+				check = n
+			}
 		case *ast.CallExpr:
-			return rejections || !slices.Contains(notStored, nameOf(n.Fun))
+			return rejections || check != nil && n.Pos() < check.End() || !slices.Contains(notStored, nameOf(n.Fun))
 		case *ast.CompositeLit:
 			if file.Name.Name == "storedtext" && nameOf(n.Type) == "Text" {
 				var fields []string
