@@ -35,7 +35,7 @@ func (c *Client) Upload(ctx context.Context, data io.Reader) (Blob, error) {
 			}
 		}
 		if counted.read > 0 {
-			return nil, messages.Errorf(messages.Unavailable, "upload", "", "the upload was interrupted, and cannot be retried because its source can be read only once")
+			return nil, messages.Errorf(messages.Unavailable, "upload", "", "the transfer was interrupted, and cannot be retried automatically because the input stream cannot be rewound; send the data again")
 		}
 		return io.NopCloser(counted), nil
 	}}})

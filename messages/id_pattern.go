@@ -32,7 +32,7 @@ func ParseIDPattern(text string) (IDPattern, error) {
 		p = IDPattern{prefix: digits}
 	}
 	if p.prefix == "" || strings.Trim(p.prefix+p.suffix, "0123456789abcdef") != "" {
-		return IDPattern{}, Errorf(Invalid, "resolve call ID", text, "not an abbreviated call ID").
+		return IDPattern{}, Errorf(Invalid, "resolve call ID", text, "not a valid call ID, in either full or short form").
 			WithHint("use the ID's first and last groups of digits, such as 01a2b13d-a5b670bd0001, or a prefix of at least %d digits", minPrefix)
 	}
 	return p, nil

@@ -117,7 +117,7 @@ func (g *Group) openState(m Machine) error {
 		return err
 	}
 	if at.applied > max(last, mark.index) {
-		return fmt.Errorf("log entries are missing: the state is at entry %d, but the log ends at entry %d: %w", at.applied, max(last, mark.index), ErrLostState)
+		return fmt.Errorf("corrupt data: log entries are missing: this node has applied entry %d, but its Raft log ends at entry %d: %w", at.applied, max(last, mark.index), ErrLostState)
 	}
 	g.applier = &applier{
 		group: g.id, kv: g.store.parts.KV, state: g.state, machine: m, fail: g.fail, failed: g.Err, snapshots: g.snapshots,
@@ -149,7 +149,7 @@ func (g *Group) readState() (record, error) {
 		return record{incarnation: g.incarnation}, nil
 	}
 	if at.incarnation != g.incarnation {
-		return record{}, messages.Errorf(messages.Conflict, "open replica", g.subject(), "the stored state belongs to a different instance of this replica (incarnation %d)", at.incarnation)
+		return record{}, messages.Errorf(messages.Conflict, "open replica", g.subject(), "the data on disk is left over from another copy of this replica (copy number %d), and cannot be used", at.incarnation)
 	}
 	return at, nil
 }

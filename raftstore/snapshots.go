@@ -37,7 +37,7 @@ const (
 )
 
 // errConflict refuses a snapshot that raft cannot install while it runs.
-var errConflict = errors.New("cannot install the received snapshot yet, because it overlaps the log; Raft will restart automatically and install it")
+var errConflict = errors.New("the received snapshot overlaps this node's Raft log, and will be installed after Raft restarts automatically; no action is needed")
 
 func (s *snapshots) file() string { return filepath.Join(s.dir, "received.snapshot") }
 
@@ -87,7 +87,7 @@ func (s *snapshots) openReceived() (*raft.SnapshotMeta, io.ReadCloser, error) {
 func (s *snapshots) openStream() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	view := s.state.view()
 	if view == nil {
-		return nil, nil, fmt.Errorf("cannot snapshot %s: replica has no state", s.group.Name())
+		return nil, nil, fmt.Errorf("cannot snapshot %s: this node has no copy of the data", s.group.Name())
 	}
 	h, size, err := measure(view)
 	if err == nil {

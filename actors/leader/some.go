@@ -110,7 +110,7 @@ func (p *Partition) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest)
 		if err := p.config.State.Missing(op, g.next()); errors.Is(err, messages.Gone) {
 			return nil, err
 		}
-		return nil, messages.Errorf(messages.NotFound, op, first.String(), "no batch of %d calls was found with this ID", q.Count)
+		return nil, messages.Errorf(messages.NotFound, op, first.String(), "batch not found; check its ID and its number of calls (%d)", q.Count)
 	case len(ended) > 0:
 		return ended, nil
 	}

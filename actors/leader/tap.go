@@ -48,7 +48,7 @@ type Touches struct {
 // Listen gives the touches after a number of an epoch; of another epoch, none.
 func (p *Partition) Listen(epoch, after uint64, limit int) (Touches, error) {
 	if !p.leading.Load() {
-		return Touches{}, messages.Errorf(messages.NotLeader, "listen to", p.config.ID.Name(), "this node is not the partition's leader; try again in a moment")
+		return Touches{}, messages.Errorf(messages.NotLeader, "listen to", p.config.ID.Name(), "this node is not the Raft leader for this data; try again in a moment")
 	}
 	return p.tap.read(epoch, after, limit, time.Now()), nil
 }

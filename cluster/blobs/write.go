@@ -83,7 +83,7 @@ func (s *Service) bring(ctx context.Context, from, to messages.GroupID, refs []m
 // topologyWith returns a topology that includes a partition.
 func (s *Service) topologyWith(ctx context.Context, group messages.GroupID) (t Topology, err error) {
 	if s.Router.Level() < messages.LevelBlobs {
-		return t, messages.Errorf(messages.Unavailable, "store blob", "", "blobs require feature level %d, which the network has not reached", messages.LevelBlobs).
+		return t, messages.Errorf(messages.Unavailable, "store blob", "", "upgrade required: blobs require feature level %d, which the network has not reached", messages.LevelBlobs).
 			WithHint("`flowcli upgrade check` lists the nodes that need an upgrade")
 	}
 	for _, latest := range []bool{false, true} {
@@ -91,7 +91,7 @@ func (s *Service) topologyWith(ctx context.Context, group messages.GroupID) (t T
 			return t, temporary(err)
 		}
 	}
-	return t, messages.Errorf(messages.Invalid, "store blob", "", "partition %d does not exist", group)
+	return t, messages.Errorf(messages.Invalid, "store blob", "", "internal error: partition %d does not exist", group)
 }
 
 // findSources looks up the blobs that are not staged, starting with the given partition. It prefers
@@ -249,7 +249,7 @@ func (s *Service) sealLost(ctx context.Context, group messages.GroupID, w *write
 		return err
 	}
 	if p := records[0].Pending; len(p.Holders) > 0 || p.Store != "" {
-		return messages.Errorf(messages.Unavailable, "store blob", subject(w.Reference), "another write of the blob is in progress")
+		return messages.Errorf(messages.Unavailable, "store blob", subject(w.Reference), "another request is storing the same data; try again in a moment")
 	}
 	w.record, w.err = records[0], nil
 	err = s.seal(ctx, group, []*write{w})

@@ -94,7 +94,7 @@ func (m *Membership) explain(address string, err error) error {
 		"encryption is configured but remote state is not encrypted",
 	} {
 		if strings.Contains(text, sign) {
-			return messages.Errorf(messages.Denied, "join node at", address, "the nodes have different gossip keys, or only one of them has a key").WithHint("start all nodes with the same --key. If the network's secret was rotated while this node was down, run `flowcli node invite` and pass the invitation to --join")
+			return messages.Errorf(messages.Denied, "join node at", address, "the nodes have different encryption keys, or only one of them has a key").WithHint("start all nodes with the same --key. If the network's secret was rotated while this node was down, run `flowcli node invite` and pass the invitation to --join")
 		}
 	}
 	return messages.Errorf(messages.Unavailable, "join node at", address, "%v", err).WithHint("use the gossip address of a running node, which is its base port + 2")

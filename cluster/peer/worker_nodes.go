@@ -77,7 +77,7 @@ func (t *Transport) admitWorker(w Worker) error {
 func (t *Transport) judgeRole(raw net.Conn, h hello) error {
 	if !h.from.IsWorker() {
 		if h.use == useStream {
-			return fmt.Errorf("permission denied: only worker nodes can open stream %d", h.group)
+			return fmt.Errorf("permission denied: only worker nodes can open this type of connection (stream %d)", h.group)
 		}
 		return nil
 	}

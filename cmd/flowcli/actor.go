@@ -57,7 +57,7 @@ func newActorLs(c *cli) *cobra.Command {
 func newActorShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show CLASS ID",
-		Short:   "Show an actor's state, mailbox and reminders",
+		Short:   "Show an actor's state, queued calls and reminders",
 		Example: "flowcli actor show shop.Cart ada",
 	}
 	c.takesActor(cmd, false, func(ctx context.Context, _ *client.Client, actor *client.Actor, _ []string) error {

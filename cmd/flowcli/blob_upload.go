@@ -32,7 +32,7 @@ func (c *cli) attach(ctx context.Context, request *messages.RunRequest, files []
 			name, path = "", file
 		}
 		if _, twice := request.Named[name]; twice {
-			return messages.Errorf(messages.Invalid, "upload", "--file "+file, "the argument is specified twice")
+			return messages.Errorf(messages.Invalid, "upload", "--file "+file, "the function argument with this name already has a value; pass each argument only once")
 		}
 		handle, err := c.upload(ctx, path)
 		if err != nil {

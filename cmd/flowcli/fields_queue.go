@@ -9,5 +9,5 @@ var queueFields = []field{
 	{path: "queue.max_length", long: "max-length", form: asCount, usage: "maximum number of pending calls for each socket on this queue; 0 means no limit (default 0)"},
 	{path: "queue.max_length_bytes", long: "max-length-bytes", form: asSize, usage: "maximum total size of the pending calls for each socket on this queue, such as 64MiB; 0 means no limit (default 0)"},
 	{path: "queue.message_ttl", long: "message-ttl", form: asMillis, usage: "expire calls that have not started within this time, in milliseconds or with a unit; applies only to new calls; 0 means never (default 0)"},
-	{path: "queue.expires", long: "expires", form: asExpiry, usage: "delete the queue after it has had no sockets or plugs for this long, in milliseconds or with a unit; 0 means never (default 0)"},
+	{path: "queue.expires", long: "expires", form: asExpiry, usage: "delete the queue after it has been unused (no sockets or plugs attached) for this long, in milliseconds or with a unit; 0 means never (default 0)"},
 }

@@ -26,7 +26,7 @@ const flowcli = "flowcli"
 func newRoot(c *cli) *cobra.Command {
 	root := &cobra.Command{
 		Use:   cmp.Or(c.called, flowcli),
-		Short: "Deploy and run functions on a flow network",
+		Short: "Deploy and run functions on a cluster of Flow nodes",
 		Long: `Deploy functions to a flow network (cluster), run them and inspect their calls.
 
 flowcli connects to the address in --api, or else in FLOW_API. Both accept a

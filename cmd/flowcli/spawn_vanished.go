@@ -53,7 +53,7 @@ func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectRe
 	if s.saves {
 		prunes = "to delete the sockets, run this and then save again: "
 	}
-	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "cannot update to commit %s: it removes the functions that these sockets call: %s",
+	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "cannot update to commit %s: it removes functions that are still deployed as sockets: %s",
 		short(found.Commit), strings.Join(names, ", ")).
 		WithHint("nothing was changed; %s%s", prunes, strings.Join(commands, "; "))
 }
@@ -114,7 +114,7 @@ func (s *spawning) checkRemovedClasses(ctx context.Context, vanished []*messages
 		}
 		if actors.Total > 0 {
 			return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "removing class %s would delete the state of %s", class, counted(actors.Total, "actor")).
-				WithHint("nothing was changed; add --force to delete the state; a renamed class keeps its state with @actor(name=%q)", class)
+				WithHint("nothing was changed; add --force to delete the state. If you renamed the class, keep its state with @actor(name=%q)", class)
 		}
 	}
 	return nil

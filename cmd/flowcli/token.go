@@ -48,7 +48,7 @@ func newToken(c *cli) *cobra.Command {
 // sent to a later network at that address.
 func (c *cli) founderToken(ctx context.Context, addresses []string) (string, error) {
 	if who, _ := c.known(ctx); !who.GetLocal() { // a denied user has no token
-		return "", messages.Errorf(messages.NotFound, "print token", strings.Join(addresses, ", "), "no token is saved for these nodes").
+		return "", messages.Errorf(messages.NotFound, "print token", strings.Join(addresses, ", "), "you have no saved login token for these addresses").
 			WithHint("log in with flowcli login, or create a token with flowcli token add -u NAME")
 	}
 	info, err := c.network.Network(ctx)

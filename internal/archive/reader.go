@@ -66,7 +66,7 @@ func readHeader(from *bufio.Reader) (h Header, line []byte, err error) {
 // headerError returns the error for a file without a valid header.
 func headerError(line []byte) error {
 	if bytes.HasPrefix(line, []byte(Magic[:len(Magic)-2])) {
-		return fmt.Errorf("cannot read backup: this version (%s) cannot read the header: %w", messages.Version, ErrDamaged)
+		return fmt.Errorf("cannot read backup: the file's header is not in a format that Flow %s supports: %w", messages.Version, ErrDamaged)
 	}
 	return messages.Errorf(messages.Invalid, "read backup", "", "the file is not a backup: it does not begin with %q", Magic)
 }

@@ -42,7 +42,7 @@ func (c *change) checkSecret(op string, o *messages.Object) *messages.Error {
 func KnowsSecrets(view kv.View, op, name string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelSecrets {
 		return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but secrets need level %d", level, messages.LevelSecrets).
-			WithHint("the feature level rises one day after the last node is upgraded; see flowcli upgrade check")
+			WithHint("upgrade the nodes that flowcli upgrade check lists, then run flowcli upgrade finish or wait one day")
 	}
 	return nil
 }
@@ -83,11 +83,11 @@ func (c *change) normalizeSecrets(op string, o *messages.Object, secrets []strin
 			return missing(c, op, o.Name, messages.Kind_KIND_SECRET, name)
 		case !variableName.MatchString(variable):
 			return messages.Errorf(messages.Invalid, op, o.Name, "invalid environment variable name %q", variable).
-				WithHint("name the environment variable for the secret: VARIABLE=%s", name)
+				WithHint("choose a valid variable name to hold the secret, as in VARIABLE=%s", name)
 		case strings.HasPrefix(variable, ownedVariables):
 			return messages.Errorf(messages.Invalid, op, o.Name, "variable %s is reserved: names that start with %s are set by the node", variable, ownedVariables)
 		case seen[variable]:
-			return messages.Errorf(messages.Invalid, op, o.Name, "variable %s is assigned two secrets", variable)
+			return messages.Errorf(messages.Invalid, op, o.Name, "two secrets use the same environment variable, %s; give each its own variable", variable)
 		}
 		seen[variable] = true
 		secrets[i] = variable + "=" + name

@@ -23,11 +23,11 @@ func CheckPlaces(view kv.View, m *messages.PlaceSockets) *messages.Error {
 	const op, subject = "place", "sockets"
 	switch level := FeatureLevel(view); {
 	case m.View == "" || len(m.View) > maxViewName:
-		return messages.Errorf(messages.Invalid, op, subject, "a view name must be 1 to %d bytes long, not %d", maxViewName, len(m.View))
+		return messages.Errorf(messages.Invalid, op, subject, "the name of a saved diagram layout must be 1 to %d bytes long, not %d", maxViewName, len(m.View))
 	case len(m.Places) > maxPlaces:
-		return messages.Errorf(messages.Invalid, op, subject, "too many layout positions in one request: %d (limit %d)", len(m.Places), maxPlaces)
+		return messages.Errorf(messages.Invalid, op, subject, "too many diagram positions to save in one request: %d (limit %d)", len(m.Places), maxPlaces)
 	case level < messages.LevelViews:
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but saved layouts need level %d", level, messages.LevelViews).
+		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but saving a diagram layout needs level %d", level, messages.LevelViews).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

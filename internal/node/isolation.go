@@ -25,7 +25,7 @@ func (c Config) isolates(p *place, log *slog.Logger) (string, error) {
 	case model.IsolationSpace:
 		if err := c.newSpace(p).CanHide(p.path); err != nil {
 			return "", messages.Errorf(messages.Invalid, "start node", "--isolation "+c.Isolation, "the system does not allow mount namespaces for this user: %v", err).
-				WithHint("in a systemd unit, set \"RestrictNamespaces=user mnt\" and \"SystemCallFilter=@system-service @mount\"; or omit --isolation, which lets admins' functions run with access to the node's files")
+				WithHint("in a systemd unit, set \"RestrictNamespaces=user mnt\" and \"SystemCallFilter=@system-service @mount\"; or omit --isolation if code that admins deploy may access the node's files")
 		}
 		return model.IsolationSpace, nil
 	case "":
@@ -107,7 +107,7 @@ func (s sources) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		e.Apart = true
 		return e, err
 	case (s.isolation == model.IsolationUnable || s.isolation == model.IsolationSpace) && p.Apart:
-		return messages.Environment{}, messages.Errorf(messages.Unavailable, "prepare", p.Module, "this code must run without access to the node's files and keys, but this node cannot isolate it").
+		return messages.Environment{}, messages.Errorf(messages.Unavailable, "prepare", p.Module, "this code must run in isolation to protect the node's files and keys, but isolation is not available on this node").
 			WithHint("start the node as root, or with --isolation none if you trust all deployed code")
 	}
 	return s.Source.Prepare(ctx, p, progress)

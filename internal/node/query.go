@@ -29,7 +29,7 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 	}
 	rep := n.replicas.get(messages.GroupID(q.GetGroup()))
 	if rep == nil || rep.partition == nil {
-		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node has no replica of the partition")
+		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
 	response := &messages.QueryResponse{}
 	err := rep.View(func(view kv.View, applied uint64) error {
@@ -92,7 +92,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Gates:
 		gate, ok := gates.View(view, q.Gates.GetSocket())
 		if !ok {
-			return messages.Errorf(messages.NotFound, "get gate", "socket "+q.Gates.GetSocket(), "the socket is not ready: it is still being set up; try again in a moment")
+			return messages.Errorf(messages.NotFound, "list waiting arguments of", "socket "+q.Gates.GetSocket(), "the function is still being set up; try again in a moment")
 		}
 		to.Gate = gate
 	case *messages.QueryRequest_Mailboxes:
@@ -159,7 +159,7 @@ func cursorOf(place string) ([]byte, error) {
 	}
 	seq, err := strconv.ParseUint(place, 10, 64)
 	if err != nil {
-		return nil, messages.Errorf(messages.Invalid, "list calls", place, "the page token does not belong to this network")
+		return nil, messages.Errorf(messages.Invalid, "list calls", place, "invalid page token; start again from the first page")
 	}
 	return binary.BigEndian.AppendUint64(nil, seq), nil
 }

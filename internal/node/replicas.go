@@ -249,7 +249,7 @@ func (r *replicas) partition(id messages.CallID) (*leader.Partition, error) {
 	if rep := r.get(id.Partition()); rep != nil && rep.partition != nil {
 		return rep.partition, nil
 	}
-	return nil, messages.Errorf(messages.NotLeader, "wait for call", id.String(), "this node does not store the call, which belongs to partition %d", id.Partition())
+	return nil, messages.Errorf(messages.NotLeader, "wait for call", id.String(), "the call is stored on other nodes (partition %d); try again, or use another node", id.Partition())
 }
 
 // state reads what a replica has applied. While the network is paused no timer is due:

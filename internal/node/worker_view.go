@@ -56,7 +56,7 @@ func (s *workerService) View(ctx context.Context, from peer.Worker, q *messages.
 
 func (s *workerService) currentView(from peer.Worker, q *messages.WorkerViewRequest) (v *messages.WorkerView, err error) {
 	if meta := s.replicas.get(messages.Meta); s.stopping.Err() != nil || meta == nil || !meta.Current() || s.age() > 0 {
-		return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "this server is not ready: it is starting, stopping or out of contact with the Raft leader; try again")
+		return nil, messages.Errorf(messages.Unavailable, "get view", s.name(), "this server cannot provide the current configuration: it is starting, stopping or out of contact with the other servers; try again")
 	}
 	epoch := s.identity.Epoch()
 	err = s.Read(messages.Meta, func(view kv.View, applied uint64) error {

@@ -53,7 +53,7 @@ func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages
 	}
 	k, ok := ctx.Socket(c.Socket)
 	if ok && k.Stage == socket.Queue {
-		return nil, messages.Errorf(messages.Conflict, "configure", "socket "+c.Socket, "the ID already belongs to a queue")
+		return nil, messages.Errorf(messages.Conflict, "configure", "socket "+c.Socket, "internal error: the ID already belongs to a queue")
 	}
 	if !ok {
 		k = ctx.NewSocket(c.Socket)

@@ -37,13 +37,13 @@ func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, err
 		place.Seq = keyed.LoadGroup(view, rec.Group).Leader
 	} else if leader := messages.CallIDFrom(rec.Leader); !leader.IsZero() {
 		if place, ok = call.Find(view, leader); !ok {
-			return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "the generator's items are unavailable: they were produced by call %s, which is no longer stored", leader)
+			return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "the yielded items are unavailable: this call reused the output of call %s, which is no longer stored", leader)
 		}
 	}
 	stream := item.Load(view, place.Seq)
 	if q.Offset < stream.First {
 		return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "item %d was dropped; the oldest stored item is %d", q.Offset, stream.First).
-			WithHint("only the last %d MiB that a generator yields are kept; read the items sooner, or forward them to another function with an ITEM plug", messages.MaxItemBytes>>20)
+			WithHint("only the last %d MiB of a generator's output is kept; read the items sooner, or forward each one to another function by adding a plug of type ITEM", messages.MaxItemBytes>>20)
 	}
 	size := 0
 	for one := range stream.From(view, q.Offset) {

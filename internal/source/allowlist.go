@@ -41,7 +41,7 @@ func (s *Source) admitted(ctx context.Context, repository string) (a address, er
 	}
 	if a.stored != "" && s.limited {
 		return a, messages.Errorf(messages.Denied, "read repository", a.shown, "the repository does not exist, or you do not have permission to view its code").
-			WithHint("deploying it needs the permission VIEW_PROCESSOR_CODE on %s", a.stored)
+			WithHint("to deploy from this repository, you need the permission VIEW_PROCESSOR_CODE on %s", a.stored)
 	}
 	allowed := longestAllow(list, a)
 	if s.limited && (a.path != "" || a.isSSH()) && allowed == nil && len(s.rules.allow) == 0 {

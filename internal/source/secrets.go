@@ -26,7 +26,7 @@ func (s *Source) withSecrets(ctx context.Context, p *messages.Processor) (*Sourc
 		return s, nil
 	}
 	if s.config.BuildSecrets == nil {
-		return nil, messages.Errorf(messages.Unavailable, "build environment", p.GetModule(), "this node cannot read the secrets that are needed to install the packages (build secrets)")
+		return nil, messages.Errorf(messages.Unavailable, "build environment", p.GetModule(), "installing the packages requires secrets, but this node has no access to secrets")
 	}
 	other := *s
 	var err error

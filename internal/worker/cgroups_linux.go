@@ -113,7 +113,7 @@ func (b Bounds) trees(own, mounts string) ([]tree, error) {
 	for _, controller := range wanted {
 		dir := groupOf(controller, own, mounts)
 		if dir == "" {
-			return nil, fmt.Errorf("cgroup controller %q is not available", controller)
+			return nil, fmt.Errorf("cgroup controller %q is not available; enable it on this machine", controller)
 		}
 		t := tree{dir: dir, home: dir, bounds: map[string]string{"pids.max": bounds["pids.max"]}}
 		if controller == "memory" {

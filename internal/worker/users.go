@@ -98,7 +98,7 @@ func (u *Users) Enter(processor string) (int, error) {
 	if h == nil {
 		user, ok := u.free(processor)
 		if !ok {
-			return 0, messages.Errorf(messages.Exhausted, "start worker", processor, "no free user IDs for isolation: %d processors already have workers on this node", len(u.of)).
+			return 0, messages.Errorf(messages.Exhausted, "start worker", processor, "this node has run out of Unix user IDs: each isolated processor needs its own, and %d are in use", len(u.of)).
 				WithHint("add another node, or start this one without --isolation")
 		}
 		h = &holder{user: user}

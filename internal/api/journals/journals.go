@@ -17,7 +17,7 @@ func (s *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 	const op = "read journal of"
 	m := request.Msg
 	if m.Rows > messages.MaxPageRows {
-		return nil, messages.Errorf(messages.Invalid, op, "call "+m.Id, "the page size must be at most %d journal entries (turns), got %d", messages.MaxPageRows, m.Rows)
+		return nil, messages.Errorf(messages.Invalid, op, "call "+m.Id, "the page size must be at most %d entries, got %d", messages.MaxPageRows, m.Rows)
 	}
 	id, index, err := s.locate(ctx, op, m.Id, durableFunctions)
 	if err != nil {

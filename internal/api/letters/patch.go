@@ -25,7 +25,7 @@ func (s *Service) PatchDead(ctx context.Context, request *connect.Request[messag
 	m := request.Msg
 	switch {
 	case len(m.Ids) == 0 || len(m.Ids) > messages.MaxDead:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid number of call IDs: %d (must be 1 to %d)", len(m.Ids), messages.MaxDead)
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the request selects %d dead letters, but must select 1 to %d", len(m.Ids), messages.MaxDead)
 	case len(m.Set)+len(m.Unset) == 0:
 		return nil, messages.Errorf(messages.Invalid, op, subject, "nothing to change: the request does not set or unset any argument")
 	}
@@ -92,7 +92,7 @@ func patched(old *messages.Arguments, parameters []string, set []*messages.Named
 	known := parameters[:min(len(parameters), len(positional))]
 	if at := slices.IndexFunc(known, func(name string) bool { return slices.Contains(unset, name) }); at >= 0 {
 		if len(positional) > len(parameters) {
-			return nil, fmt.Errorf("cannot remove argument %s: the unnamed positional arguments after it would change position", known[at])
+			return nil, fmt.Errorf("cannot remove argument %s: the call also passes extra positional arguments (*args), which would shift into its place", known[at])
 		}
 		for i, name := range known[at:] {
 			named[name] = positional[at+i]

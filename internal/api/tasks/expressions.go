@@ -25,7 +25,7 @@ type Evaluator interface {
 	Evaluator(ctx context.Context) (messages.GroupID, error)
 }
 
-var errNoExpressions = messages.Errorf(messages.Invalid, opWorkflow, "", "this build of the node cannot evaluate expressions")
+var errNoExpressions = messages.Errorf(messages.Invalid, opWorkflow, "", "the workflow contains expressions, but this node was built without support for them")
 
 // compile numbers the parts of a tree, and checks its expressions. unknown is the kind of the error
 // if some nodes are too old for expressions.
@@ -33,7 +33,7 @@ func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow, unknow
 	start.Parts, start.OnError, err = root.Compile(func(key, text string) ([]tree.Use, error) {
 		if level := t.level.Load(); level < messages.LevelExpressions {
 			return nil, messages.Errorf(unknown, opWorkflow, root.Name, "upgrade required: the network is at feature level %d, but expressions need level %d", level, messages.LevelExpressions).
-				WithHint("the feature level rises once every node runs a release that supports expressions")
+				WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 		}
 		if t.Expressions == nil {
 			return nil, errNoExpressions

@@ -51,7 +51,7 @@ func (w *Workflows) variablesOf(ctx context.Context, id, path string) (variables
 	}
 	root := documentOf(call)
 	if root == nil || !call.IsWorkflow {
-		return nil, "", messages.Errorf(messages.Invalid, opEvaluate, id, "cannot read workflow variables: this ID belongs to a single call or to a part of a workflow; use the ID of a whole workflow")
+		return nil, "", messages.Errorf(messages.Invalid, opEvaluate, id, "cannot read workflow variables: this is the ID of a call or a step; use the ID of the workflow itself")
 	}
 	v := &runValues{target: strings.ReplaceAll(path, "*", "0"), steps: map[string]*messages.CallInfo{}, members: map[string]*messages.CallInfo{},
 		hidden: map[string]*messages.CallInfo{}, variables: map[string]json.RawMessage{}}

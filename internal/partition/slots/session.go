@@ -56,7 +56,7 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 		return refusal
 	}
 	if l, ok := ctx.Slot(name); p.Credits.Full() && !(ok && l.Processor == g.Processor) {
-		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s has too many slots (concurrent calls); lower its concurrency", g.Processor)
+		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s is set to run more calls at once than is supported; lower its concurrency", g.Processor)
 	}
 	return nil
 }
