@@ -26,7 +26,7 @@ const (
 )
 
 // errNoStreams is the result of a bidirectional stream that cannot reach the node.
-var errNoStreams = connect.NewError(connect.CodeUnimplemented, errors.New("a proxy between this client and the node does not forward bidirectional streams"))
+var errNoStreams = connect.NewError(connect.CodeUnimplemented, errors.New("a proxy between this client and the node does not forward bidirectional streams; enable HTTP/2 on both sides of the proxy, or connect directly to the node"))
 
 // transports are the connection pools of one lane. There are two because net/http speaks HTTP/2
 // without TLS only if HTTP/1.1 is turned off.

@@ -63,7 +63,7 @@ func (r *Router) ask(ctx context.Context, to messages.NodeID, kind peer.Kind, re
 
 func read(body []byte, response proto.Message, from messages.NodeID) error {
 	if err := messages.Decode(body, response); err != nil {
-		return fmt.Errorf("cannot decode the %T response from node %s: %w", response, from, err)
+		return fmt.Errorf("internal error: cannot decode the %T response from node %s: %w", response, from, err)
 	}
 	return nil
 }

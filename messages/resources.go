@@ -67,10 +67,10 @@ func CheckResources[A Amount](op, subject string, resources map[string]A) *Error
 			return Errorf(Invalid, op, subject, "too many units of resource %s: %v (limit %d)", name, resources[name], MaxUnits)
 		case !(amount >= 1.0/WholeUnit):
 			return Errorf(Invalid, op, subject, "invalid amount of resource %s: %v", name, resources[name]).
-				WithHint("a node offers at least 1 unit, and a processor requests at least 0.001; omit a resource that is not needed")
+				WithHint("the minimum is 1 for a node and 0.001 for a processor; omit a resource that is not needed")
 		case amount > 1 && amount != math.Trunc(amount):
 			return Errorf(Invalid, op, subject, "invalid amount of resource %s: %v", name, resources[name]).
-				WithHint("request a whole number of units, or a fraction of one unit such as 0.5")
+				WithHint("request a whole number, or a fraction below 1 such as 0.5")
 		}
 	}
 	return nil

@@ -132,7 +132,7 @@ func (t *transport) openPipe(c *caller) *pipe {
 	return p
 }
 
-var errPipeClosed = errors.New("replication pipeline is closed")
+var errPipeClosed = errors.New("cannot replicate data: the connection to the other node is closed")
 
 // AppendEntries sends a request, in several pieces if it is large: raft takes the answer to
 // each as far as it goes.

@@ -139,7 +139,7 @@ func (s *Store) prepareDir(r Replica) (dir string, made bool, err error) {
 		return dir, false, nil
 	}
 	if got := strings.TrimSpace(string(kind)); err == nil && got != s.parts.Logs.Kind() {
-		err = messages.Errorf(messages.Conflict, "open log", dir, "log is stored in format %q, not %q", got, s.parts.Logs.Kind()).
+		err = messages.Errorf(messages.Conflict, "open log", dir, "the node's Raft log is stored in format %q, but --log-store is %q", got, s.parts.Logs.Kind()).
 			WithHint("start the node with the --log-store that it was created with")
 	}
 	return dir, true, err

@@ -103,7 +103,7 @@ func (m *fetched) exportBlobs(env *messages.Environment) error {
 	}
 	size := callSize(&messages.Start{Arguments: m.arguments, Turn: m.turn})
 	if size > maxExported {
-		return tooLarge(fmt.Errorf("the JSON of the arguments, including their references to files, is too large: %d bytes (limit %d)", size, messages.MaxValue))
+		return tooLarge(fmt.Errorf("the arguments are too large: %d bytes of JSON (limit %d); pass fewer files or smaller values", size, messages.MaxValue))
 	}
 	for i, turn := range m.turn.GetHistory() {
 		if size += turnSize(turn); size > maxExported && i == 0 {

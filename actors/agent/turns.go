@@ -28,7 +28,7 @@ const (
 const entryOverhead = 192
 
 // errTurnTooLarge means that a recorded turn does not fit a frame with the current one.
-var errTurnTooLarge = fmt.Errorf("cannot resume the durable call: its latest results and events, together with an earlier step that it must replay, are too large (limit %d bytes)", messages.MaxValue)
+var errTurnTooLarge = fmt.Errorf("cannot resume the durable call: the results and events that it received are too large (limit %d bytes); return smaller results from the functions that it calls", messages.MaxValue)
 
 // turnSize estimates the bytes of a turn in a call frame.
 func turnSize(t *messages.Turn) (bytes uint64) {
@@ -114,7 +114,7 @@ func readHistory(ctx context.Context, partitions Partitions, start *messages.Sta
 		}
 		turns := page.GetJournal().GetTurns()
 		if len(turns) == 0 || turns[0].Number != from || page.Journal.Round != t.Round {
-			return nil, fmt.Errorf("cannot resume the durable call: its recorded history is incomplete (turn %d of round %d is missing)", from, t.Round)
+			return nil, fmt.Errorf("cannot resume the durable call: part of its saved progress is missing (turn %d, round %d)", from, t.Round)
 		}
 		for _, turn := range turns[:min(len(turns), int(current-from))] {
 			if !fits(turn) && len(t.History) == 0 {

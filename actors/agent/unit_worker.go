@@ -209,7 +209,9 @@ func (w *unitWorker) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
 // workers that are ready, so none is lost here.
 type noProcess struct{}
 
-func (noProcess) Send(...Work) error               { return errors.New("the worker has not started") }
+func (noProcess) Send(...Work) error {
+	return errors.New("internal error: a call was sent to a worker that has not started")
+}
 func (noProcess) Recall() int                      { return 0 }
 func (noProcess) Resume()                          {}
 func (noProcess) Appended(messages.CallID, uint32) {}

@@ -58,7 +58,7 @@ func (l Login) checkPort(addresses []string) error {
 	}
 	for _, uid := range Listeners(addresses) {
 		if !slices.Contains(l.Listeners, uid) {
-			return fmt.Errorf("your token was not sent, because another user now owns the port %s (uid %d; it was uid %d when you logged in). If you trust that user, run `flowcli login`",
+			return fmt.Errorf("your token was not sent, because a different operating-system user now owns the port %s (uid %d; it was uid %d when you logged in). If you trust that user, run `flowcli login`",
 				strings.Join(addresses, ", "), uid, l.Listeners[0])
 		}
 	}

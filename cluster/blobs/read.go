@@ -260,7 +260,7 @@ func (r *remoteReader) Seek(offset int64, whence int) (int64, error) {
 		offset += int64(r.ref.Size)
 	}
 	if offset < 0 {
-		return 0, errors.New("seek in blob: negative position")
+		return 0, errors.New("cannot seek to a position before the start of the blob")
 	}
 	r.offset = uint64(offset)
 	return offset, nil

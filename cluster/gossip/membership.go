@@ -110,7 +110,7 @@ func New(config Config) (*Membership, error) {
 	ip, port, err := config.Transport.FinalAdvertiseAddr(c.AdvertiseAddr, c.AdvertisePort)
 	if err != nil {
 		config.Transport.Shutdown()
-		return nil, fmt.Errorf("cannot find the gossip address to advertise: %w", err)
+		return nil, fmt.Errorf("cannot determine the address at which other nodes can reach this node: %w; set --advertise", err)
 	}
 	node := proto.CloneOf(config.Node)
 	node.GossipAddress = net.JoinHostPort(ip.String(), strconv.Itoa(port))

@@ -40,7 +40,7 @@ func (q *queue) put(f frame) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.frames) > 0 && len(q.frames)+f.size() > maxQueued {
-		e := messages.Errorf(messages.Exhausted, "send", "", "the peer's send queue is full (%d bytes)", len(q.frames))
+		e := messages.Errorf(messages.Exhausted, "send", "", "too much data is waiting to be sent to another node (%d bytes); try again", len(q.frames))
 		e.RetryAfter = overloaded
 		return e
 	}

@@ -13,7 +13,7 @@ func newAddArgument(c *cli, t thing) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     t.name + " [NAME]",
 		Aliases: []string{t.plural},
-		Short:   "Choose which argument receives the results that another function sends through a plug",
+		Short:   "Choose which argument of a function receives another function's results",
 		Long: `Connect a plug to an argument of its target function. This is the same as
 "flowcli update plug --argument".
 
@@ -31,7 +31,7 @@ repository, then run "flowcli proc restart NAME".`,
 			return err
 		}
 		if *plug == "" {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), name, "missing required --plug. This command only connects a plug to an existing argument. To create an argument, edit the function's signature").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), name, "missing required --plug, the connection that supplies this argument's values. To create a new argument instead, edit the function's signature").
 				WithHint("flowcli add argument -n %s --plug PLUG", name)
 		}
 		net, err := c.connect()

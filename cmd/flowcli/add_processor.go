@@ -46,7 +46,7 @@ func newProcessor(c *cli, cmd *cobra.Command, args []string, t thing) (*messages
 		return nil, err
 	}
 	if on, _ := cmd.Flags().GetBool("deploy"); on && cmd.Flag("requested-status").Value.String() == "stopped" {
-		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together, because -d (--deploy) starts the processor")
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together: --deploy starts the processor, but --requested-status stopped keeps it stopped")
 	}
 	if cmd.Flag("builtin-echo").Changed {
 		t.fields = relaxed(t.fields) // it runs no code

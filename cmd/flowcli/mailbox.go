@@ -21,7 +21,7 @@ func newLsMailboxes(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "mailboxes SOCKET [KEY]",
 		Aliases: []string{"mailbox"},
-		Short:   "Show a socket's waiting and running calls for each key, such as each customer",
+		Short:   "Show a function's waiting and running calls, grouped by a key such as customer ID",
 		Long: `List a socket's mailboxes with their waiting and running calls, busiest first.
 
 A socket that was added with --per ARGUMENT has one mailbox for each value of that argument.
@@ -162,7 +162,7 @@ flowcli update mailbox shop.export acme --reset`,
 		case len(args) > 2:
 			return noArguments(cmd, args[2:])
 		case len(args) < 2:
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a socket and a key are required; the key is a value of the socket's --per argument, such as a customer ID").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a socket and a key are required; for example, pass `shop.total acme` if the calls of shop.total are grouped by customer").
 				WithHint("to change the limits of all keys, use: flowcli update socket")
 		case *pause && *resume:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--pause and --resume cannot be used together")

@@ -88,7 +88,7 @@ func (s settings) apply(file string, name, value *yaml.Node) error {
 		if near := nearest.Name(name.Value, names); near != "" {
 			return fmt.Errorf("unknown setting %q; did you mean %s?", name.Value, near)
 		}
-		return fmt.Errorf("unknown setting %q; the settings are the flags in %s --help", name.Value, program())
+		return fmt.Errorf("unknown setting %q; use the name of a flag listed by %s --help", name.Value, program())
 	}
 	var texts []string
 	list, takesSeveral := flag.Value.(pflag.SliceValue)
@@ -107,7 +107,7 @@ func (s settings) apply(file string, name, value *yaml.Node) error {
 		}
 	}
 	if texts == nil || len(texts) != 1 && !takesSeveral {
-		return fmt.Errorf("%s: must be a single value", name.Value)
+		return fmt.Errorf("%s: must be a single value, not a list or a mapping", name.Value)
 	}
 	if s.from[flag.Name] != "" || value.ShortTag() == "!!null" {
 		return nil

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrMismatch means that data is not that of the expected blob.
-var ErrMismatch = errors.New("the data does not match its hash")
+var ErrMismatch = errors.New("corrupt data: the content does not match its hash")
 
 // CopyVerified copies a blob's data, and returns ErrMismatch if it is damaged or truncated.
 func CopyVerified(to io.Writer, from io.Reader, r messages.Reference) error {

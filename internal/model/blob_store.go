@@ -33,11 +33,11 @@ func CheckBlobStore(view kv.View, op, name string, n *messages.Network) *message
 	switch level := FeatureLevel(view); {
 	case level < messages.LevelBlobs:
 		return messages.Errorf(messages.Unavailable, op, name, "the network is at feature level %d, but this operation needs level %d", level, messages.LevelBlobs).
-			WithHint("the level rises one day after the last node is upgraded; see flowcli upgrade check")
+			WithHint("upgrade every node, and this feature becomes available one day later; see flowcli upgrade check")
 	case n.BlobStore == "" && n.BlobSecret != "":
 		return messages.Errorf(messages.Invalid, op, name, "a secret with S3 credentials is set, but the blob store has no S3 address; set the address, or clear the secret")
 	case n.BlobStore != "" && (!strings.HasPrefix(n.BlobStore, "s3://") || strings.Contains(n.BlobStore, "#") || len(n.BlobStore) > maxBlobStore):
-		return messages.Errorf(messages.Invalid, op, name, "the blob store must be an address such as s3://BUCKET/PREFIX, with at most %d bytes and no #", maxBlobStore)
+		return messages.Errorf(messages.Invalid, op, name, "invalid blob store address: expected s3://BUCKET/PREFIX, at most %d bytes long and without a '#' character", maxBlobStore)
 	case n.BlobSecret != "" && named(view, messages.Kind_KIND_SECRET, n.BlobSecret) == nil:
 		return missing(view, op, name, messages.Kind_KIND_SECRET, n.BlobSecret)
 	}

@@ -56,7 +56,7 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 	}
 	known := load(c, messages.Kind_KIND_NODE, info.Id)
 	if known != nil && info.Boot < known.GetNode().Boot {
-		return messages.Errorf(messages.Conflict, op, info.Name, "the request is outdated: it was sent before the node restarted (it is from start number %d, but the latest is %d)", info.Boot, known.GetNode().Boot)
+		return messages.Errorf(messages.Conflict, op, info.Name, "the join request is outdated: it was sent before the node restarted (the node's start count was %d, and is now %d)", info.Boot, known.GetNode().Boot)
 	}
 	if info.AnyName {
 		info = proto.CloneOf(info)
@@ -204,7 +204,7 @@ func (c *change) nodeRemove(op, name string) *messages.Error {
 	}
 	for _, group := range GroupsInUse(c) {
 		if soleVoter(group, node.Id) {
-			return messages.Errorf(messages.Conflict, op, node.Name, "data would be lost: this node is the only voting replica of Raft group %d", group.Group).
+			return messages.Errorf(messages.Conflict, op, node.Name, "data would be lost: this node may have the only up-to-date copy of some data (Raft group %d)", group.Group).
 				WithHint("start the node again and wait until flowcli network shows that a node failure can be tolerated")
 		}
 	}

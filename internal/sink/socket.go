@@ -27,7 +27,7 @@ const finalMark = ""
 
 // ErrInvalidRecord is the error for a record that cannot be an argument. For example, a call's argument
 // can be at the nesting limit, and its record is nested more deeply.
-var ErrInvalidRecord = errors.New("cannot export the call: its data cannot be passed as an argument to the sink's function; it may be nested too deeply")
+var ErrInvalidRecord = errors.New("cannot export the call: the destination function cannot receive it; the call's arguments or result may be nested too deeply")
 
 // SocketCall is a call that a socket sink makes.
 type SocketCall struct {

@@ -32,11 +32,11 @@ func (b *builder) declareOwnPackage() error {
 			"RECORD":   info + "/METADATA,,\n" + info + "/RECORD,,\n", // pip needs it to replace the package with another version
 		}
 		if err := root.Mkdir(filepath.Join(site, info), 0o755); err != nil {
-			return fmt.Errorf("cannot mark the elasticcode package as installed: %w", err)
+			return fmt.Errorf("cannot add the elasticcode package to the Python environment: %w", err)
 		}
 		for name, text := range files {
 			if err := root.WriteFile(filepath.Join(site, info, name), []byte(text), 0o644); err != nil {
-				return fmt.Errorf("cannot mark the elasticcode package as installed: %w", err)
+				return fmt.Errorf("cannot add the elasticcode package to the Python environment: %w", err)
 			}
 		}
 	}

@@ -50,7 +50,7 @@ func (a Address) checkBucket() error {
 	case b.Name == "":
 		return errors.New("the address does not include a bucket name")
 	case u.Host == "" && (u.User != nil || u.Query().Has("tls")):
-		return errors.New("the S3 address needs a host, because it has an access key or the tls option")
+		return errors.New("the S3 address needs a host when it includes an access key or the tls option; add one, as in s3://KEY@HOST/BUCKET")
 	case !u.Query().Has("endpoint"):
 		return nil
 	case u.Host != "":

@@ -24,7 +24,7 @@ func Read(text string) (*Document, error) { return readExcept(text, nil) }
 // readExcept reads all sections except the given ones.
 func readExcept(text string, others []string) (*Document, error) {
 	if len(text) > MaxBytes {
-		return nil, messages.Errorf(messages.Invalid, reading, "", "the document is too large: %d bytes (limit %d)", len(text), MaxBytes)
+		return nil, messages.Errorf(messages.Invalid, reading, "", "the compose file is too large: %d bytes (limit %d)", len(text), MaxBytes)
 	}
 	top, err := parse(text)
 	if err != nil {

@@ -30,7 +30,7 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 	case *messages.CreateRequest:
 		object, name = m.Object, m.Object.GetName()
 		if object.GetToken() != nil {
-			return messages.Errorf(messages.Invalid, op, "token "+name, "tokens can only be created with Access/AddToken").WithHint("flowcli token add")
+			return messages.Errorf(messages.Invalid, op, "token "+name, "this API method cannot create tokens").WithHint("run `flowcli token add`, or call the method Access/AddToken")
 		}
 	case *messages.UpdateRequest:
 		object, fields, op, name = m.Object, m.Fields, "update", m.Name
@@ -38,7 +38,7 @@ func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
 			return messages.Errorf(messages.Invalid, op, "user "+name, "%s cannot be set", hashField).WithHint("set %s", passwordField)
 		}
 		if m.Kind == messages.Kind_KIND_TOKEN && expires(g.tokenOfCaller(ctx)) {
-			return messages.Errorf(messages.Denied, op, "token "+name, "permission denied: cannot change a token's expiry while you are using a token with a fixed expiry time").WithHint("log in with `flowcli login`")
+			return messages.Errorf(messages.Denied, op, "token "+name, "permission denied: you are using a temporary token, which cannot change a token's expiry").WithHint("log in with `flowcli login`")
 		}
 		if err := g.checkOldPassword(ctx, m); err != nil {
 			return err

@@ -21,7 +21,7 @@ import (
 const maxCachedPasswords = 10_000
 
 var wrongPassword = rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "call", "", "incorrect processor name or password").
-	WithHint("use curl -u PROCESSOR:PASSWORD, with the password set by `flowcli update processor PROCESSOR -p PASSWORD`; users authenticate with a token from `flowcli login`")}
+	WithHint("basic authentication is only for processors: use curl -u PROCESSOR:PASSWORD. Set the password with `flowcli update processor PROCESSOR -p PASSWORD`. To call as a user, send a token from `flowcli login`")}
 
 // byPassword returns the caller of a request with HTTP Basic authentication. It returns nil if the
 // request has no such credentials for this network.

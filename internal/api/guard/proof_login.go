@@ -27,7 +27,7 @@ func (s service) loginWithProof(ctx context.Context, m *messages.LoginRequest) (
 		return nil, err
 	}
 	if !u.object.Enabled || !u.identity().mayAll() {
-		return nil, messages.Errorf(messages.Conflict, "log in", "user "+m.User, "the user is disabled, or is not an admin").WithHint("use --user to specify an admin or a new user")
+		return nil, messages.Errorf(messages.Conflict, "log in", "user "+m.User, "the user is disabled, or is not an admin").WithHint("set --user to an enabled admin, or to an unused name to create a new admin")
 	}
 	for _, o := range s.now().tokens {
 		if t := o.GetToken(); t.User == u.object.Id && t.Description == provenToken {

@@ -204,7 +204,7 @@ func (o *Service) knowsContainers(ctx context.Context, p *messages.Processor) er
 	return o.reads.View(ctx, func(view kv.View, _ uint64) error {
 		if level := model.FeatureLevel(view); level < messages.LevelContainers {
 			return messages.Errorf(messages.Conflict, "use container", p.Module, "upgrade required: the network is at feature level %d, but containers need level %d", level, messages.LevelContainers).
-				WithHint("the feature level rises once every node runs a release that supports containers; see `flowcli network`")
+				WithHint("upgrade every node to a release that supports containers; see `flowcli network`")
 		}
 		return nil
 	})

@@ -154,7 +154,7 @@ func checkFrame(first *messages.StreamRequest, large bool) error {
 	}
 	for _, m := range first.More {
 		if len(m.More) > 0 {
-			return messages.Errorf(messages.Invalid, op, subject, "request %d is nested too deeply: a nested request cannot contain other requests", m.Tag)
+			return messages.Errorf(messages.Invalid, op, subject, "request %d is nested too deeply: only the top-level request can set the field \"more\"", m.Tag)
 		}
 	}
 	return nil
@@ -186,7 +186,7 @@ func (s *Service) answer(ctx context.Context, header http.Header, m *messages.St
 	err := s.guard.Allow(ctx, messagesconnect.TasksRunProcedure, m.Run)
 	switch {
 	case m.Run == nil:
-		err = messages.Errorf(messages.Invalid, "run", "", "the request with tag %d is missing the required field \"run\"", m.Tag)
+		err = messages.Errorf(messages.Invalid, "run", "", "stream request %d does not say what to run: it is missing the required field \"run\"", m.Tag)
 	case err != nil:
 	case m.NoWait:
 		response.Call, err = s.accepted(ctx, header, m.Run)

@@ -39,7 +39,7 @@ func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, 
 	}
 	k := ctx.MustSocket(rec.Socket)
 	if plug := k.FullItemPlug(); plug != nil && len(c.Items) > 0 && !apply.IsExempt(ctx.Tx, k, messages.CallIDFrom(rec.Tracking)) {
-		refusal := messages.Errorf(messages.Exhausted, opAppend, "call "+id.String(), "cannot forward the generator's items yet: socket %s is full (plug %s sends them there)", plug.TargetName, plug.Name)
+		refusal := messages.Errorf(messages.Exhausted, opAppend, "call "+id.String(), "cannot forward the generator's items yet: the queue of the receiving function %s is full (connected by plug %s)", plug.TargetName, plug.Name)
 		refusal.RetryAfter = apply.FullRetry
 		return nil, refusal
 	}

@@ -144,7 +144,7 @@ func ConfigureKey(ctx *apply.Context, c *messages.ConfigureKey) (*messages.Reply
 	const op = "update mailbox"
 	k, ok := ctx.Socket(c.Socket)
 	if !ok || k.Stage >= socket.Removed {
-		return nil, messages.Errorf(messages.NotFound, op, "socket "+c.Socket, "socket not found in partition %d", ctx.Group)
+		return nil, messages.Errorf(messages.NotFound, op, "socket "+c.Socket, "the socket was deleted or is not ready yet (partition %d); if you just created it, try again", ctx.Group)
 	}
 	_, rateErr := rate.Parse(c.GetRate())
 	changes := c.Concurrency != nil || c.Rate != nil || c.GetPaused()
@@ -156,7 +156,7 @@ func ConfigureKey(ctx *apply.Context, c *messages.ConfigureKey) (*messages.Reply
 	case k.Class != 0 && (c.Concurrency != nil || c.Rate != nil):
 		return nil, messages.Errorf(messages.Invalid, op, k.String(), "an actor's concurrency and rate cannot be changed")
 	case c.GetConcurrency() < 0:
-		return nil, messages.Errorf(messages.Invalid, op, k.String(), "the concurrency cannot be negative")
+		return nil, messages.Errorf(messages.Invalid, op, k.String(), "the limit on concurrent calls cannot be negative")
 	case rateErr != nil:
 		return nil, messages.Errorf(messages.Invalid, op, k.String(), "invalid rate %q", c.GetRate()).WithHint("write N/s, N/m or N/h")
 	}

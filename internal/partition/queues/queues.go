@@ -25,7 +25,7 @@ func Configure(ctx *apply.Context, c *messages.ConfigureQueue) (*messages.Reply,
 	}
 	k, ok := ctx.Socket(c.Queue)
 	if ok && (k.Stage < socket.Removed || k.Config.Processor != "") {
-		return nil, messages.Errorf(messages.Conflict, "configure", "queue "+c.Queue, "the ID already belongs to a socket")
+		return nil, messages.Errorf(messages.Conflict, "configure", "queue "+c.Queue, "internal error: the ID already belongs to a socket")
 	}
 	if !ok {
 		k = ctx.NewSocket(c.Queue)
@@ -46,7 +46,7 @@ func Bind(ctx *apply.Context, c *messages.Bind) (*messages.Reply, *messages.Erro
 		refusal = apply.CheckID("bind", "socket", c.GetBinding().GetSocket())
 	}
 	if refusal == nil && queue.Load(ctx.Tx, c.Queue) == nil {
-		refusal = messages.Errorf(messages.NotFound, "bind", "queue "+c.Queue, "queue not found in partition %d", ctx.Group)
+		refusal = messages.Errorf(messages.NotFound, "bind", "queue "+c.Queue, "the queue was deleted or is not ready yet (partition %d)", ctx.Group)
 	}
 	switch {
 	case refusal != nil:

@@ -15,7 +15,7 @@ func hasBlobs(ctx *apply.Context) bool { return ctx.Partition.Level >= messages.
 
 func checkBlobs(ctx *apply.Context, blobs []*messages.BlobRecord) *messages.Error {
 	if !hasBlobs(ctx) {
-		return messages.Errorf(messages.Unavailable, opBlobs, "", "blobs are not enabled yet: they need feature level %d; run `flowcli upgrade check` to see if nodes need an upgrade, then try again", messages.LevelBlobs)
+		return messages.Errorf(messages.Unavailable, opBlobs, "", "files and large binary values cannot be stored yet (they need feature level %d); run `flowcli upgrade check` to see if nodes need an upgrade, then try again", messages.LevelBlobs)
 	}
 	for i, b := range blobs {
 		if i >= messages.MaxBlobBatch || len(b.GetHash()) != len(value.Hash{}) || b.Size > messages.MaxBlob || b.Pending == nil {

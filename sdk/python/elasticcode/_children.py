@@ -30,7 +30,7 @@ def submit(transaction: Transaction, request: Mapping[str, Any], data: str | Non
     if request.get("tags"):
         raise Refused("tags cannot be set on calls submitted from an actor method or durable function; find these calls by their tracking ID")
     if "tracking" in request:
-        raise Refused("an actor method or durable function cannot choose a tracking ID; the calls that it submits inherit its tracking ID")
+        raise Refused("cannot set a tracking ID inside an actor method or durable function; calls submitted there use the current call's tracking ID")
     fields = {ours: request[theirs] for theirs, ours in _OPTIONS.items() if theirs in request} if len(request) > 1 else {}
     if not (type(priority := fields.get("priority", 0)) is int and abs(priority) < 1 << 31):
         raise Refused(f"priority must be an integer, not {priority!r}")

@@ -225,7 +225,7 @@ class Directory(metaclass=_Kind):
         """
         self._path = Path(path).absolute()
         if not stat.S_ISDIR(self._path.stat().st_mode):
-            raise ValueError(f"{self._path} is not a directory; use File(…)")
+            raise ValueError(f"{self._path} is not a directory; to send a single file, use File(…)")
 
     @property
     def files(self) -> dict[str, File]:
@@ -297,7 +297,7 @@ def stamp(path: str | os.PathLike[str]) -> object:
 
 def _walk(path: Path, prefix: str, parents: tuple[Path, ...]) -> Iterator[tuple[str, File]]:
     if (real := path.resolve()) in parents:
-        raise ValueError(f"{path} is a symbolic link to a directory that contains it")
+        raise ValueError(f"{path} is a symbolic link to one of its own parent directories; remove the link to break the loop")
     for name in sorted(os.listdir(path)):
         if not (path / name).is_dir():
             yield _check_path(prefix + name), File(path / name)
