@@ -21,7 +21,7 @@ type Copy struct {
 func (g *Group) Copy() (*Copy, error) {
 	v := g.state.view()
 	if v == nil {
-		return nil, messages.Errorf(messages.Unavailable, "copy", g.subject(), "replica state is being replaced by a newer snapshot")
+		return nil, messages.Errorf(messages.Unavailable, "copy", g.subject(), "this node is catching up with the other nodes; try again in a moment")
 	}
 	return &Copy{g.id, v}, nil
 }
@@ -58,13 +58,13 @@ type Entry struct {
 }
 
 // ErrCut is returned when the requested entries have been truncated from the log.
-var ErrCut = errors.New("requested entries have been truncated from the log")
+var ErrCut = errors.New("the requested changes are too old and are no longer in the Raft log")
 
 // Entries calls take for each entry with commands in the range (after, to]. This replica must have
 // applied them.
 func (g *Group) Entries(after, to uint64, take func(Entry) error) error {
 	if applied := g.Applied(); to > applied {
-		return messages.Errorf(messages.Unavailable, "read log", g.subject(), "entry %d is not applied on this replica yet (applied index %d)", to, applied)
+		return messages.Errorf(messages.Unavailable, "read log", g.subject(), "this node has not reached log entry %d yet (it is at entry %d); try again in a moment", to, applied)
 	}
 	return readEntries(g.guard, after, to, func(l *raft.Log) error {
 		e := entryOf(l)

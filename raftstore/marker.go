@@ -57,9 +57,9 @@ func (m marker) check(store []byte, r record) error {
 	case m.index == 0:
 		return nil
 	case !bytes.Equal(m.store, store):
-		return fmt.Errorf("snapshot %d belongs to a different key-value store: %w", m.index, ErrLostState)
+		return fmt.Errorf("the node's database was deleted or replaced after snapshot %d was taken: %w", m.index, ErrLostState)
 	case r.applied < m.applied:
-		return fmt.Errorf("recent changes are missing: the state is at entry %d, but its last snapshot was at entry %d: %w", r.applied, m.applied, ErrLostState)
+		return fmt.Errorf("recent changes are missing: the node's database ends at log entry %d, but had already reached entry %d: %w", r.applied, m.applied, ErrLostState)
 	}
 	return nil
 }

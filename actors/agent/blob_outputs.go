@@ -152,7 +152,7 @@ func (s *outcomeStream) importArtifacts(one *outcome) *attemptError {
 		return problem
 	}
 	if len(messages.BlobsIn(text)) != len(byName) {
-		return badResult(errors.New("an artifact of the call does not refer to a stored file"))
+		return badResult(errors.New("internal error: the worker reported an artifact (output file) that was not stored"))
 	}
 	one.complete.Artifacts = text
 	return nil
@@ -185,7 +185,7 @@ func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptErr
 	for _, place := range places {
 		*place, _ = messages.ImportBlobs(*place, func(h messages.Handle) (messages.Reference, error) { return refs[h.URL], nil }) // handlesIn has checked it
 		if len(*place) > messages.MaxValue {
-			return tooLarge(fmt.Errorf("the JSON of a value, including its references to files, is too large: %d bytes (limit %d)", len(*place), messages.MaxValue))
+			return tooLarge(fmt.Errorf("a value that the function produced is too large: %d bytes of JSON, not counting file contents (limit %d)", len(*place), messages.MaxValue))
 		}
 	}
 	if len(missing) == 0 {

@@ -14,7 +14,7 @@ var (
 	// without a change to the partition, so repair is tried again after maxRest.
 	errBlocked = errors.New("cannot replace the missing copies of some blobs: the blobs are lost, or no server has space for them")
 	// errUnreferenced makes repair recheck a blob that will soon be dropped or referenced.
-	errUnreferenced = errors.New("skipped the repair of an unused blob; it will be checked again")
+	errUnreferenced = errors.New("postponed replicating a blob (stored file) that no call uses; no action is needed")
 )
 
 // sooner returns the error that is retried sooner.
@@ -91,7 +91,7 @@ func (s *Service) fetchMissing(ctx context.Context, group messages.GroupID, miss
 			case holdNoSpace:
 				tooLarge = append(tooLarge, batch[i])
 			case holdFailed:
-				err = errors.New("some blobs still have too few copies")
+				err = errors.New("some blobs (stored files) could not be copied to enough servers yet")
 			}
 		}
 	}

@@ -22,7 +22,7 @@ def resolve(path):
         for name in parts[end:]:
             found = getattr(found() if isinstance(found, type) else found, name)
         return found
-    raise SystemExit(f"adaptor {path}: no such module")
+    raise SystemExit(f"adaptor {path}: no such module; give MODULE.FUNCTION, where Python can import MODULE from the current directory")
 
 
 os.set_inheritable(TAKEN, False)

@@ -257,7 +257,7 @@ const noLetters = "no matching dead letters"
 // failedLetters is the error of a command that could not do to some letters what
 // was asked: each of them was told before. It is of the kind of the first.
 func failedLetters(op string, left, asked int, first error) error {
-	return messages.Errorf(messages.KindError(messages.InfoOf(first).Kind), op, "dead letters", "the operation failed for %d of %d dead letters", left, asked)
+	return messages.Errorf(messages.KindError(messages.InfoOf(first).Kind), op, "dead letters", "%d of %d could not be processed; see the errors above", left, asked)
 }
 
 func newDeadDrop(c *cli) *cobra.Command {

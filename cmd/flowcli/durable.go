@@ -145,7 +145,7 @@ func selectTurn(cmd *cobra.Command, request *messages.RerunRequest) error {
 		turn, err = 1, nil
 	}
 	if err != nil || turn == 0 {
-		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from "+request.From, "must be a turn number (a position in the call's history, starting at 1), because this call runs a durable function").
+		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from "+request.From, "for a durable function, the value must be a turn number: a position in the call's history, starting at 1").
 			WithHint("list the turns with: flowcli workflow show %s", request.Id)
 	}
 	request.From, request.FromTurn = "", uint32(turn)

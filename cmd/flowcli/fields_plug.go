@@ -3,8 +3,8 @@ package main
 import "github.com/elasticcode/flow/messages"
 
 var plugFields = []field{
-	{path: "plug.source", long: "source", short: "s", usage: "name of the source socket", required: true},
-	{path: "plug.target", long: "target", short: "t", usage: "name of the target socket", required: true},
+	{path: "plug.source", long: "source", short: "s", usage: "socket (function address) whose output is forwarded", required: true},
+	{path: "plug.target", long: "target", short: "t", usage: "socket (function address) that receives the forwarded values", required: true},
 	{path: "plug.queue", long: "queue", short: "q", usage: "queue that the plug belongs to (default the target socket's queue)"},
 	{path: "plug.argument", long: "argument", usage: "argument of the target function that receives the forwarded values (default the first argument)"},
 	{path: "plug.type", long: "type", form: asChoice, choices: messages.PlugTypes, initial: messages.ResultPlug,

@@ -115,7 +115,7 @@ func addAlias(parent, target *cobra.Command, short string, words ...string) {
 // unsupported returns a command that explains why a noun lacks a verb.
 func unsupported(name string, n noun, v verb) *cobra.Command {
 	return &cobra.Command{
-		Use: name, Short: "Not supported; prints the command to use instead", Hidden: true, DisableFlagParsing: true,
+		Use: name, Short: "This command is not supported; run it to see what to use instead", Hidden: true, DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "%s is not supported for %s", v.afterNoun[0], n.plural).WithHint("%s", n.instead)
 		},

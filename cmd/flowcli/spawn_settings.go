@@ -166,7 +166,7 @@ func checkKeySettings(f *messages.Function, declared *messages.Socket) error {
 	}) {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, op, f.Name, "per=%s: the function has no argument %q", socket.Per, argument)
+	return messages.Errorf(messages.Invalid, op, f.Name, "the setting per=%s must refer to an argument, but the function has no argument %q", socket.Per, argument)
 }
 
 // applySettings updates an existing socket with the settings in the code.

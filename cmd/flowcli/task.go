@@ -102,7 +102,7 @@ flowcli task run -s pyfi.processors.sample.add_two --json-lines --concurrency 8 
 func (c *cli) toGate(cmd *cobra.Command, socket string, arguments []string, f *callFlags) error {
 	if cmd.Flag("data").Changed || len(arguments) > 1 {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--argument", "this flag cannot be repeated or combined with --data").
-			WithHint("send each argument separately with --no-wait, or all together with --data '{\"NAME\": VALUE, …}'")
+			WithHint("run one command per argument, each with --no-wait, or pass all arguments with --data '{\"NAME\": VALUE, …}'")
 	}
 	name, text, ok := strings.Cut(arguments[0], "=")
 	if !ok || name == "" {

@@ -13,7 +13,7 @@ import (
 func KnowsZones(view kv.View, op, subject, flag string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelZones {
 		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but %s needs level %d", level, flag, messages.LevelZones).
-			WithHint("flowcli upgrade check lists the nodes that are older")
+			WithHint("upgrade all nodes, then run `flowcli upgrade finish`; `flowcli upgrade check` lists the nodes that need an upgrade")
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (c *change) replaceFounder(node string) {
 func (c *change) openPartition(op string, partition messages.GroupID) *messages.Error {
 	o := network(c)
 	if uint32(partition) != o.GetNetwork().Partitions+1 {
-		return messages.Errorf(messages.Conflict, op, partition.Name(), "cannot start using this partition: new partitions go into use in order, and the last one in use is %d", o.GetNetwork().Partitions)
+		return messages.Errorf(messages.Conflict, op, partition.Name(), "cannot activate this partition out of order: the last active partition is %d", o.GetNetwork().Partitions)
 	}
 	o.GetNetwork().Partitions++
 	c.save(o)

@@ -76,9 +76,9 @@ func (c *change) checkQuotas(op string, old, fresh *messages.Object) *messages.E
 			had = int64(reservedSlots(old)) * l.cost(old)
 		}
 		if others := used[i] - had; needs > had && others+needs > l.amount {
-			return messages.Errorf(messages.Exhausted, op, fresh.Name, "quota %s allows %s; %s are assigned to other processors, and this one needs %s",
+			return messages.Errorf(messages.Exhausted, op, fresh.Name, "quota %s allows %s, but other processors already reserve %s and this processor needs %s",
 				l.quota.Name, l.amountText(), thousandths(others), thousandths(needs)).
-				WithHint("lower -w or --min, stop another processor of the quota, or ask an admin to raise it: flowcli update quota %s", l.quota.Name)
+				WithHint("lower the concurrency (-w or --min), stop another processor that shares the quota, or ask an admin to raise the quota: flowcli update quota %s", l.quota.Name)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func (c *change) isWorker(info *messages.NodeInfo) bool {
 // node's object, if it has one.
 func (c *change) admitWorker(op string, info *messages.NodeInfo, known *messages.Object) *messages.Error {
 	if info.JoinToken != "" && load(c, messages.Kind_KIND_JOIN_TOKEN, info.JoinToken) == nil {
-		return messages.Errorf(messages.Denied, op, info.Name, "the node's join token was deleted")
+		return messages.Errorf(messages.Denied, op, info.Name, "the node's join token was deleted; restart the node with a new token from `flowcli add join-token`")
 	}
 	other := named(c, messages.Kind_KIND_NODE, info.Name)
 	if other != nil && other.Id != info.Id {
@@ -70,8 +70,8 @@ func (c *change) checkWorkerScheduler(op string, o *messages.Object) *messages.E
 	if token == nil || token.GetJoinToken().Scheduler == o.GetNode().Scheduler {
 		return nil
 	}
-	return messages.Errorf(messages.Conflict, op, o.Name, "cannot change the scheduler of a worker node: the scheduler is set by its join token, %s", token.Name).
-		WithHint("restart the node with a join token of the other scheduler")
+	return messages.Errorf(messages.Conflict, op, o.Name, "cannot move this worker node to another scheduler: the node's join token %s determines the scheduler", token.Name).
+		WithHint("restart the node with a join token that was created for the scheduler you want")
 }
 
 // holdsLevel reports whether the network's feature level must wait for a node. A worker node that

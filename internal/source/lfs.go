@@ -70,9 +70,9 @@ func (l lfs) fill(ctx context.Context, dir string, pointers []pointer, say func(
 	for len(missing) > 0 {
 		batch := missing[:min(len(missing), lfsBatch)]
 		missing = missing[len(batch):]
-		err := errors.New("the object is missing from the repository's lfs/objects directory; run git lfs fetch in that repository")
+		err := errors.New("a Git LFS file is missing from the repository's lfs/objects directory; run git lfs fetch in that repository")
 		if l.address.stored != "" {
-			err = errors.New("Git LFS is not supported for repositories that are stored in the network")
+			err = errors.New("Git LFS is not supported for code that is stored in Flow itself; deploy from a git server instead")
 		} else if l.address.path == "" {
 			err = l.fetch(ctx, dir, batch, say)
 		}

@@ -191,7 +191,7 @@ func (m *mirror) failure(err error) error {
 		err = fmt.Errorf("the git server redirects to %s, which is not allowed: %s", refusal.Subject, refusal.Reason)
 	case errors.As(err, &odd) && errors.Is(odd.Err, plumbing.ErrReferenceNotFound):
 		kind, hint = messages.Invalid, "check out a branch in the repository"
-		err = errors.New("HEAD is detached, at a commit that is not the tip of any branch")
+		err = errors.New("the repository's HEAD is detached, and no branch points to that commit")
 	case errors.Is(err, transport.ErrRepositoryNotFound):
 		kind, hint = messages.NotFound, "check the address; a private repository needs credentials: https://NAME:TOKEN@HOST/PATH"
 	case errors.Is(err, transport.ErrEmptyRemoteRepository):

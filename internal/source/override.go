@@ -31,12 +31,12 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 		switch {
 		case at < 0 && !o.GetMixin():
 			return nil, messages.Errorf(messages.NotFound, op, subject, "module %s has no such function to replace", m.name).
-				WithHint("add it as a new function with --mixin, or remove the override with --remove; available: %s", list(o.GetFunction(), namesOf(functions)))
+				WithHint("use --mixin to add it as a new function, or --remove to discard the replacement code; available: %s", list(o.GetFunction(), namesOf(functions)))
 		case at < 0:
 			functions = append(functions, put)
 		case o.GetMixin():
 			return nil, messages.Errorf(messages.Conflict, op, subject, "module %s already has this function", m.name).
-				WithHint("omit --mixin to replace the function")
+				WithHint("--mixin only adds new functions; omit --mixin to replace the function")
 		default:
 			put.Source = functions[at].Source
 			if put.Webhook == nil && functions[at].Webhook != nil { // an override does not take a webhook offline

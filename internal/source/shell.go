@@ -117,7 +117,7 @@ func checkMainPart(text []byte, file string) error {
 		return err
 	}
 	if s := findMainPart(script).unclear; s != nil {
-		return fmt.Errorf("the command in line %d would run before every call, because it is outside any function. Move the script's main program into a function named main, and move setup code above the last function", s.Pos().Line())
+		return fmt.Errorf("the command in line %d would run before every call, because it is outside any function. If it is setup code, move it above the function definitions. Otherwise, move it into a function named main", s.Pos().Line())
 	}
 	return nil
 }

@@ -34,8 +34,8 @@ func Select(q *messages.ConfigureQueue, bindings []*messages.Binding, key string
 	case q.Qtype == Topic:
 		return nil, messages.Errorf(messages.Invalid, op, subject, "a topic queue needs a routing key").WithHint("set one with --key")
 	case q.Qtype == Direct && len(bindings) > 1:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "a direct queue with %d sockets needs a routing key", len(bindings)).
-			WithHint("pass a socket's name to --key")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "this direct queue has %d possible destinations, so the message needs a routing key", len(bindings)).
+			WithHint("pass the name of the destination socket to --key")
 	case q.Qtype == Direct:
 		return bindings, nil
 	}

@@ -97,10 +97,10 @@ func (s Socket) Segment(size int, tuples ...any) *Part {
 	p := &Part{Kind: KindParallel}
 	elements, err := texts(tuples)
 	if err == nil && size < 1 {
-		err = fmt.Errorf("invalid size %d: the segment size must be at least 1", size)
+		err = fmt.Errorf("invalid size %d: the size passed to Segment must be at least 1", size)
 	}
 	if err == nil && tuples == nil { // an empty slice is an empty list of tuples
-		err = errors.New("no argument tuples were passed to Segment; to take them from the previous step's result, use Map with the Spread option")
+		err = errors.New("Segment needs one tuple of arguments for each call, but got none; to take the tuples from the previous step's result, use Map with the Spread option")
 	}
 	if err != nil {
 		p.err = err

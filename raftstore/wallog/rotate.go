@@ -39,7 +39,7 @@ func mend(dir string, files types.VFS) (err error) {
 	for i := range m.list.Segments {
 		s, did := &m.list.Segments[i], false
 		if s.BaseIndex == 0 || s.MinIndex < s.BaseIndex || s.Codec != wal.CodecBinaryV1 || s.SealTime.IsZero() && i < len(list.Segments)-1 {
-			return fmt.Errorf("entry %d of the segment list is invalid: %w", i, types.ErrCorrupt)
+			return fmt.Errorf("corrupt data: entry %d in the list of Raft log files is invalid: %w", i, types.ErrCorrupt)
 		}
 		if s.SealTime.IsZero() {
 			did, err = m.finishRotation(s)
@@ -115,7 +115,7 @@ func (m *mended) sealAgain(s *types.SegmentInfo) (changed bool, err error) {
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 	if last := w.LastIndex(); last == 0 || last < s.MaxIndex {
-		return false, fmt.Errorf("segment ends at entry %d, expected %d: %w", last, s.MaxIndex, types.ErrCorrupt)
+		return false, fmt.Errorf("corrupt data: a Raft log file ends at entry %d, expected %d: %w", last, s.MaxIndex, types.ErrCorrupt)
 	}
 	s.IndexStart, err = w.ForceSeal()
 	return err == nil, err

@@ -71,8 +71,8 @@ func assignNames(now *Document, there map[Reference]*Object, wanted *Document) e
 		}
 		key := Reference{Kind: o.Kind, Name: o.Name}
 		if twin := asked[key]; twin != nil {
-			return messages.Errorf(messages.Invalid, reading, lineOf(o.Line), "duplicate plug: the file defines this plug twice, or two plugs have the name %s", o.Name).
-				WithHint("give the plug a unique name")
+			return messages.Errorf(messages.Invalid, reading, lineOf(o.Line), "duplicate plug: the file defines the same connection twice, or two plugs have the name %s", o.Name).
+				WithHint("remove the duplicate, or give each plug a unique name")
 		}
 		asked[key] = o
 	}

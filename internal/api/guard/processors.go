@@ -110,7 +110,7 @@ func (g *Guard) allowCode(ctx context.Context, who *identity, need access.Need) 
 			o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, need.Name[:at]) // a new function, named PROCESSOR.FUNCTION
 		}
 		lacks := func(right access.Right, names []string, what string) error {
-			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "permission denied: the new code would have access to %s, so %s needs the permission %s", what, who.Name, right).
+			return messages.Errorf(messages.Denied, "change the code of", "processor "+o.Name, "permission denied: this code has access to %s; to change the code, %s needs the permission %s", what, who.Name, right).
 				WithHint("%s", who.grantHint(right, names))
 		}
 		for _, name := range model.SecretsOf(view, o) {

@@ -69,12 +69,12 @@ func (s *Actors) Set(ctx context.Context, request *connect.Request[messages.SetA
 		return nil, err
 	}
 	if m.AddUpTo > 0 && !access.IsResultStore(m.Class) {
-		return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "the field add_up_to can be used only with a Celery result store")
+		return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "the field add_up_to is reserved for the Celery result backend; omit it")
 	}
 	change := &messages.SetState{Replace: true, State: state, ExpectTag: m.ExpectTag, AddUpTo: m.AddUpTo, CreateId: m.CreateId}
 	if m.CreateId != "" || m.CreateState != "" {
 		if m.AddUpTo == 0 || m.CreateId == "" {
-			return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "to create a second actor, set create_id, create_state and add_up_to")
+			return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "the fields create_id and create_state must be set together, and also require add_up_to")
 		}
 		if change.CreateState, err = parseState(op, subjectOf(m.Class, m.CreateId), m.CreateState); err != nil {
 			return nil, err
@@ -135,7 +135,7 @@ func (s *Actors) actor(ctx context.Context, op, name, id string, change *message
 		record := &messages.RecordEdit{Kind: c.processor.Kind, Name: c.processor.Id, Field: subjectOf(c.name, id)}
 		err = s.edit(bounded, c.processor.GetProcessor().Partition, change, record)
 		if errors.Is(err, messages.NotFound) {
-			err = messages.Errorf(messages.Conflict, op, subject, "the actor class cannot be used yet: its methods are not set up to receive calls").WithHint("deploy the class with flowcli spawn")
+			err = messages.Errorf(messages.Conflict, op, subject, "the actor class is not fully deployed yet").WithHint("deploy the class with flowcli spawn")
 		}
 	}
 	if err != nil {

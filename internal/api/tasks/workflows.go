@@ -87,12 +87,12 @@ func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 		return nil, err
 	}
 	if m.Socket != "" || len(m.Positional)+len(m.Named) > 0 || m.ToGate {
-		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "invalid request: a workflow cannot be combined with a socket or with arguments").
-			WithHint("pass the workflow's input as data")
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "invalid request: a request that runs a workflow cannot also specify a socket or function arguments").
+			WithHint("pass the workflow's input with --data, or in the API field data")
 	}
 	if m.Delay != 0 || m.NotBefore != 0 {
 		return nil, messages.Errorf(messages.Invalid, opWorkflow, "", "a workflow cannot be delayed").
-			WithHint("start it with a sleep step, or save it and delay the call of its socket")
+			WithHint("make the first step a sleep, or save the workflow with `flowcli workflow save` and send it a delayed call")
 	}
 	document, err := t.importWorkflow(ctx, m)
 	if err != nil {
@@ -224,7 +224,7 @@ func extractLarge(level uint32, start *messages.StartWorkflow) ([]messages.Large
 	}
 	// In protobuf, a length can contain the mark of a stored handle, and a name can supply the rest.
 	if named := messages.Distinct(messages.BlobsIn(start.Call.Arguments.Positional[0])); len(messages.Distinct(append(messages.BlobsIn(packed), named...))) > len(named) {
-		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "a long name or number in the workflow would be mistaken for a reference to uploaded data; shorten or change it")
+		return nil, messages.Errorf(messages.Invalid, opWorkflow, start.Name, "cannot store the workflow: one of its long names or numbers happens to contain a reserved byte sequence; shorten or change the longest ones")
 	}
 	start.Parts, start.Packed = nil, packed
 	return append(large, messages.TakeApart(level, append(valuesOf(start), &start.Packed), messages.MaxInline)...), nil
@@ -237,7 +237,7 @@ const partInline = messages.MaxInline / 16
 func checkTreeSize(start *messages.StartWorkflow) error {
 	if size := proto.Size(start); size > MaxTreeBytes {
 		return messages.Errorf(messages.Invalid, opWorkflow, start.Name, "the workflow definition is too large: %d bytes excluding large values (limit %d)", size, MaxTreeBytes).
-			WithHint("use a map to run one part for each element of a list")
+			WithHint("replace repeated steps with one map step, which runs for each element of a list")
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func (t *Service) moment(ctx context.Context, unknown messages.KindError) (pinne
 		return 0, rpc.Annotate(ctx, err, opWorkflow, "")
 	case level < messages.LevelWorkflows:
 		return 0, messages.Errorf(unknown, opWorkflow, "", "upgrade required: the network is at feature level %d, but workflows need level %d", level, messages.LevelWorkflows).
-			WithHint("the feature level rises once every node runs a release that supports workflows")
+			WithHint("upgrade all nodes, then run `flowcli upgrade finish`; `flowcli upgrade check` lists the nodes that need an upgrade")
 	case level < messages.LevelPins:
 		return 0, nil
 	}
@@ -346,7 +346,7 @@ func (t *Service) resolvePart(ctx context.Context, p *messages.Part, input bool,
 		}
 	}
 	if p.Kind == messages.PartKind_PART_MAP && len(p.Over) == 0 && !input {
-		return errors.New("a map needs a list, but has no input; set the map's \"over\" option, or pass the workflow's input with --data (Python: with_input)")
+		return errors.New("a map step needs a list to iterate over, but has no input; set its \"over\" option, or pass the workflow's input with --data (Python: with_input)")
 	}
 	if p.Kind != messages.PartKind_PART_STEP || evaluates(p) {
 		return nil

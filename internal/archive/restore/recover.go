@@ -236,7 +236,7 @@ func (d disks) load(b *workspace) (all []Found, err error) {
 func (b *workspace) addPartitions(meta kv.View) error {
 	_, partitions, ok := model.Network(meta)
 	if !ok {
-		return messages.Errorf(messages.NotFound, "recover", "", "nothing to recover: the directory does not contain a network yet")
+		return messages.Errorf(messages.NotFound, "recover", "", "nothing to recover: the node that used this data directory never finished creating or joining a network")
 	}
 	for id := range messages.GroupID(partitions) {
 		b.groups = append(b.groups, &group{id: id + 1})
@@ -331,7 +331,7 @@ func (d disks) best(id messages.GroupID) (best *raftstore.Offline, f Found, err 
 		if id != messages.Meta {
 			hint += fmt.Sprintf("; if no copy is left, restore a backup, or give up the partition's data with --without-partition %d", id)
 		}
-		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "none of the data directories has a usable copy of this part of the data: %v", why).WithHint("%s", hint)
+		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "no usable copy was found in the data directories that you gave: %v", why).WithHint("%s", hint)
 	}
 	f.Voters = len(voters)
 	for _, disk := range d {

@@ -79,7 +79,7 @@ func Look(from io.Reader, dir string, logger *slog.Logger, see func(messages.Gro
 	return v, err
 }
 
-var errNoStates = messages.Errorf(messages.Invalid, "read backup", "", "the file is an incremental backup and cannot be restored on its own")
+var errNoStates = messages.Errorf(messages.Invalid, "read backup", "", "the file is an incremental backup and cannot be restored on its own; pass the directory that also contains the full backup")
 
 func (b *workspace) waiting() (n int) {
 	for _, g := range b.groups {

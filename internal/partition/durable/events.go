@@ -26,7 +26,7 @@ func Answer(ctx *apply.Context, rec *call.Record, m *messages.Answer) (*messages
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the call has already ended")
 	case rec.Held == messages.Hold_HOLD_FOLLOWER:
 		leader := call.At(ctx.Tx, call.Place{Seq: keyed.LoadGroup(ctx.Tx, rec.Group).Leader})
-		return nil, messages.Errorf(messages.Conflict, op, subject, "cannot send an answer to this call: it was merged into call %s", leader.ID()).WithHint("send the answer to that call instead")
+		return nil, messages.Errorf(messages.Conflict, op, subject, "this call does not run on its own: it is a duplicate that was merged into call %s", leader.ID()).WithHint("send the answer to that call instead")
 	}
 	var waits []*messages.Awaited
 	h, begun := journal.Load(ctx.Tx, rec.Seq)

@@ -98,11 +98,11 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 	case h.Dropping:
 		return messages.Errorf(messages.Gone, opRerun, subject, "the call's journal (recorded history) is no longer stored")
 	case h.Open > 0:
-		return messages.Errorf(messages.Conflict, opRerun, subject, "cannot rerun yet: %d of the call's children are still in progress", h.Open).WithHint("wait for them, or cancel them")
+		return messages.Errorf(messages.Conflict, opRerun, subject, "cannot rerun yet: %d calls that this call started are still in progress", h.Open).WithHint("wait for them, or cancel them")
 	case k.Stage != socket.Open:
 		return messages.Errorf(messages.NotFound, opRerun, subject, "socket %s no longer exists", old.Name)
 	case k.Config.Kind != old.Kind:
-		return messages.Errorf(messages.Conflict, opRerun, subject, "the function of socket %s is no longer durable", old.Name)
+		return messages.Errorf(messages.Conflict, opRerun, subject, "%s is no longer deployed as a durable function; submit a new call instead", old.Name)
 	case m.FromTurn > max(h.Turns, 1):
 		return messages.Errorf(messages.Invalid, opRerun, subject, "turn %d does not exist: the call's history has %d turns (entries)", m.FromTurn, h.Turns)
 	case m.FromTurn != 0:
@@ -122,7 +122,7 @@ func reserve(ctx *apply.Context, size uint64, subject string) *messages.Error {
 		return messages.Errorf(messages.Invalid, opRerun, subject, "the call's journal (recorded history) is too large to copy: %d MiB (limit %d MiB)", size>>20, maxRerunBytes>>20).
 			WithHint("submit a new call instead")
 	case ctx.Copied > 0 && ctx.Copied+size > messages.MaxJournalBytes:
-		refusal := messages.Errorf(messages.Exhausted, opRerun, subject, "too many durable calls to rerun in one request: their histories exceed %d MiB in total", messages.MaxJournalBytes>>20)
+		refusal := messages.Errorf(messages.Exhausted, opRerun, subject, "too many calls to rerun in one request: their recorded histories exceed %d MiB in total", messages.MaxJournalBytes>>20)
 		refusal.RetryAfter = apply.FullRetry
 		return refusal.WithHint("retry the remaining dead letters in another request")
 	}
@@ -186,7 +186,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	for _, t := range s.turns[s.cut-1:] {
 		if slices.ContainsFunc(t.Requests, submits) {
 			return messages.Errorf(messages.Conflict, opRerun, subject,
-				"you must choose where to restart: the function submitted calls after its failure or cancellation (in turn %d), and those calls may have undone earlier work", t.Number).WithHint(fromHint)
+				"cannot resume automatically: after the function failed or was cancelled, it made more calls (in turn %d), which may have undone earlier work", t.Number).WithHint(fromHint)
 		}
 	}
 	// If the failed request was the last and the only one of its turn, repeat that whole turn. A

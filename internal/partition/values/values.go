@@ -24,7 +24,7 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 	subject := fmt.Sprintf("chunk %d of %x", c.Index, c.Hash)
 	r := messages.Reference{Size: c.Size}
 	if copy(r.Hash[:], c.Hash) != len(c.Hash) || len(c.Hash) != len(r.Hash) || c.Size == 0 || c.Size > messages.MaxValue || c.Index >= r.Chunks() {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid chunk index or value size: the value has %d bytes (limit %d)", c.Size, messages.MaxValue)
+		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid upload: the chunk index, hash or total size is not valid; the value has %d bytes (limit %d)", c.Size, messages.MaxValue)
 	}
 	from, to := r.Chunk(c.Index)
 	size, has := to-from, uint64(len(c.Data))

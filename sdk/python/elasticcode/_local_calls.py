@@ -54,7 +54,7 @@ class Method:
         self.__signature__ = takes.replace(parameters=[first.replace(name="actor_id"), *rest])
 
     def __call__(self, *_: Any, **__: Any) -> NoReturn:
-        raise TypeError("an actor's method cannot be called directly; call it through an Actor")
+        raise TypeError("an actor's method cannot be called directly; use Actor(CLASS, ID).METHOD(…)")
 
 
 def is_durable(function: Any) -> bool:
@@ -165,7 +165,7 @@ class Scheduler:
     def answer(self, call: LocalCall, event: str, answer: Json) -> None:
         with self._lock:
             if call.outcome is not None or not is_durable(call.function):
-                raise Refused(f"call {call.id} {'is not durable' if call.outcome is None else 'has completed'}, so it cannot receive events")
+                raise Refused(f"call {call.id} {'does not run a durable function' if call.outcome is None else 'has completed'}, so it cannot receive events")
             call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, **answer})
             self._offer(call)
             self._drain(len(self._running))
