@@ -89,11 +89,11 @@ func (s *System) Deliver(from messages.NodeID, body []byte) {
 
 func open(envelope *messages.ActorEnvelope) (proto.Message, error) {
 	if !strings.HasPrefix(envelope.Type, vocabulary) && envelope.Type != deadLetter {
-		return nil, fmt.Errorf("this message type is not accepted from other nodes")
+		return nil, fmt.Errorf("internal error: another node sent a message of a type that is not allowed")
 	}
 	kind, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(envelope.Type))
 	if err != nil {
-		return nil, fmt.Errorf("unknown message type; the sending node may run a newer release")
+		return nil, fmt.Errorf("another node sent an unknown message type; this node may need an upgrade")
 	}
 	m := kind.New().Interface()
 	return m, proto.Unmarshal(envelope.Message, m)

@@ -41,7 +41,7 @@ func (c *Client) DeleteUpload(ctx context.Context, b Blob) error {
 }
 
 func invalidBlob(b Blob) error {
-	return messages.Errorf(messages.Invalid, "read blob handle", "", "%.120q is not the URL of a blob", b.URL).WithHint("expected %sCALL/HASH", messages.BlobPath)
+	return messages.Errorf(messages.Invalid, "read blob handle", "", "%.120q is not the URL of a blob (a file stored with a call)", b.URL).WithHint("expected %sCALL/HASH", messages.BlobPath)
 }
 
 // blobRequest sends a plain HTTP request, and converts an error response.

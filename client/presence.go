@@ -15,7 +15,7 @@ const (
 	askAgain   = time.Second
 )
 
-var errAbsent = errors.New("node stopped sending heartbeats")
+var errAbsent = errors.New("the node that this client is connected to stopped responding")
 
 // presence asks a node whether it is there, for those who wait for an answer on a
 // connection that has no pings: what has stopped, or lost its power, does not close its

@@ -27,7 +27,7 @@ func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 				return answer(method(s, ctx, connect.NewRequest(m)))
 			}
 		}
-		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "the method argument must be a method of one of the generated API client interfaces")
+		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "not an API method; pass a method expression such as messagesconnect.TasksClient.Result")
 	})
 }
 

@@ -75,7 +75,7 @@ func Errorf(kind KindError, op, subject, format string, args ...any) *Error {
 // or sending it again with its key, gives nothing.
 func Dropped(op, subject string, state CallState) *Error {
 	return Errorf(Gone, op, subject, "the call has ended (%s) and its record is no longer stored", strings.ToLower(state.String())).
-		WithHint("use a new key to run the call again; `flowcli update socket --keep-age` keeps records longer")
+		WithHint("use a new idempotency key to run the call again; `flowcli update socket --keep-age` keeps records longer")
 }
 
 // WithHint adds what to do.

@@ -12,7 +12,7 @@ import (
 // ErrDiverged says that a replica's state is not what the same log gave most
 // of the others: a disk, a memory or a program has erred. Nothing it holds can be
 // trusted, so it must not serve again.
-var ErrDiverged = errors.New("replica state has diverged from the other replicas")
+var ErrDiverged = errors.New("corrupt data: this node's copy of the data has diverged from the copies on other nodes")
 
 // divergedKey marks in the stable store a replica that must not start again.
 var divergedKey = []byte("flow.diverged")
@@ -80,7 +80,7 @@ func (g *Group) Differs(index, others uint64) {
 	if !known || own == others || g.stopped() {
 		return
 	}
-	err := fmt.Errorf("state checksum mismatch at log entry %d: this replica has %016x, but the majority has %016x: %w", index, own, others, ErrDiverged)
+	err := fmt.Errorf("checksum mismatch at Raft log entry %d: this node has %016x, but the majority has %016x: %w", index, own, others, ErrDiverged)
 	if e := g.guard.stable.Set(divergedKey, binary.BigEndian.AppendUint64(nil, index)); e != nil {
 		err = errors.Join(err, e)
 	}
@@ -99,5 +99,5 @@ func checkDiverged(stable values) error {
 	if len(b) != 8 {
 		return fmt.Errorf("cannot check whether this replica has diverged before: %w", ErrCorrupt)
 	}
-	return fmt.Errorf("a state mismatch at log entry %d was detected before the node restarted: %w", binary.BigEndian.Uint64(b), ErrDiverged)
+	return fmt.Errorf("an earlier run of this node found a checksum mismatch at Raft log entry %d: %w", binary.BigEndian.Uint64(b), ErrDiverged)
 }

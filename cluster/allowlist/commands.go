@@ -95,7 +95,7 @@ func (l *List) checkGrant(ctx context.Context, from peer.Worker, group messages.
 			}
 			// A node outside the model would take calls without being listed or counted.
 			if _, known := model.Get(view, messages.Kind_KIND_NODE, string(from.Node)); !known && m.Window > 0 {
-				return messages.Errorf(messages.Unavailable, "grant", string(from.Node), "the worker node cannot receive calls yet, because this server has not received the node's registration")
+				return messages.Errorf(messages.Unavailable, "grant", string(from.Node), "the worker node cannot receive calls until it has finished registering; try again shortly")
 			}
 			return nil
 		})

@@ -22,7 +22,7 @@ func (t *Transport) Probe(ctx context.Context, to messages.NodeID, address strin
 	}
 	defer raw.Close()
 	if !isProven(raw, to) {
-		return messages.Errorf(messages.Unavailable, op, address, "a different node is listening at this address")
+		return messages.Errorf(messages.Unavailable, op, address, "the node at this address is not the expected one; check whether two nodes advertise the same address")
 	}
 	if to.IsWorker() {
 		if err := t.admitWorker(workerOf(raw, to)); err != nil {

@@ -189,7 +189,7 @@ func (k *Keys) Seal(purpose string, value []byte) ([]byte, error) {
 	}
 	k.mu.Unlock()
 	if key == nil {
-		return nil, errors.New("this node has no key for encrypting secrets")
+		return nil, errors.New("cannot encrypt the secret: this node has no encryption key")
 	}
 	mac := hmac.New(sha256.New, key)
 	fmt.Fprintf(mac, "nonce %d %s", len(purpose), purpose)
@@ -219,7 +219,7 @@ func (k *Keys) Open(purpose string, sealed []byte) ([]byte, error) {
 	sealed = sealed[keyIDBytes:]
 	value, err := sealer(key).Open(nil, sealed[:nonceBytes], sealed[nonceBytes:], []byte(purpose))
 	if err != nil {
-		return nil, errors.New("cannot decrypt the value: it is damaged, or was encrypted for a different purpose")
+		return nil, errors.New("corrupt data: cannot decrypt the value")
 	}
 	return value, nil
 }

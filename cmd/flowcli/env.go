@@ -71,7 +71,7 @@ func parseEnvFile(text string) (map[string]string, error) {
 				return value
 			})
 			if unknown != "" {
-				return nil, fmt.Errorf("line %d: %s refers to a variable that is not set earlier in the file; to use it as literal text, put the value in single quotes", line, unknown)
+				return nil, fmt.Errorf("line %d: cannot expand %s, because no earlier line sets that variable; to prevent expansion, put the value in single quotes", line, unknown)
 			}
 			entry = m[0]
 		}

@@ -41,7 +41,7 @@ func (r *Reader) readBlobList() error {
 			return err
 		}
 		if k != blobListKind {
-			return fmt.Errorf("read backup: the list of blobs is incomplete: %w", ErrDamaged)
+			return fmt.Errorf("read backup: the list of stored files (blobs) is incomplete: %w", ErrDamaged)
 		}
 		r.Blobs = append(r.Blobs, messages.UnpackBlobs(payload)...)
 	}
@@ -57,7 +57,7 @@ func (r *Reader) recordAfterBlobs() (kind, messages.GroupID, []byte, error) {
 		}
 		refs := messages.UnpackBlobs(payload)
 		if len(refs) != 1 || refs[0].Size > messages.MaxBlob {
-			return 0, 0, nil, fmt.Errorf("read backup: invalid blob record: %w", ErrDamaged)
+			return 0, 0, nil, fmt.Errorf("read backup: a stored file (blob) has an invalid header: %w", ErrDamaged)
 		}
 		data := &blobReader{file: r, left: refs[0].Size}
 		if r.OnBlob != nil {
@@ -92,7 +92,7 @@ func (b *blobReader) Read(p []byte) (int, error) {
 			return 0, err
 		}
 		if k != blobDataKind || uint64(len(payload)) > b.left {
-			return 0, fmt.Errorf("read backup: a blob has the wrong size: %w", ErrDamaged)
+			return 0, fmt.Errorf("read backup: a stored file (blob) has the wrong size: %w", ErrDamaged)
 		}
 		b.chunk, b.left = payload, b.left-uint64(len(payload))
 	}

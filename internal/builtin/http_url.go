@@ -16,7 +16,7 @@ type baseURL struct{ *url.URL }
 func parseBase(text string) (baseURL, *url.Userinfo, error) {
 	u, err := url.Parse(strings.TrimSpace(text))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || climbs(u.Path) {
-		return baseURL{}, nil, errors.New("the variable URL must be an http or https address, such as https://api.example.com/v1") // the value may be secret
+		return baseURL{}, nil, errors.New("the environment variable URL must be an http or https address, such as https://api.example.com/v1") // the value may be secret
 	}
 	user := u.User
 	u.User, u.Fragment = nil, ""

@@ -30,7 +30,7 @@ func openMail(s settings) (map[string]function, error) {
 	}
 	from, err := netmail.ParseAddress(s.Variables["FROM"])
 	if err != nil {
-		return nil, errors.New("the mail processor's variable FROM must be an email address, such as Shop <shop@example.com>")
+		return nil, errors.New("cannot send mail: the environment variable FROM must be an email address, such as Shop <shop@example.com>")
 	}
 	dial, policy, port := s.dialer().DialContext, mail.TLSMandatory, "587"
 	options := []mail.Option{mail.WithTimeout(dialTimeout)}
@@ -42,11 +42,11 @@ func openMail(s settings) (map[string]function, error) {
 	case "none":
 		policy, port = mail.NoTLS, "25"
 	default:
-		return nil, errors.New("the mail processor's variable TLS must be starttls, implicit or none")
+		return nil, errors.New("cannot send mail: the environment variable TLS must be starttls, implicit or none")
 	}
 	number, err := strconv.ParseUint(cmp.Or(s.Variables["PORT"], port), 10, 16)
 	if err != nil {
-		return nil, errors.New("the mail processor's variable PORT must be a port number")
+		return nil, errors.New("cannot send mail: the environment variable PORT must be a port number")
 	}
 	options = append(options, mail.WithDialContextFunc(dial), mail.WithTLSPolicy(policy), mail.WithPort(int(number)))
 	if name := s.Variables["USERNAME"]; name != "" {

@@ -94,7 +94,7 @@ func (c *change) applyOne(op string, m *messages.ModelChange) *messages.Error {
 	case *messages.ModelChange_Delete:
 		return c.audited(by, m.Delete, c.deleteTogether(m.Delete))
 	}
-	return messages.Errorf(messages.Invalid, op, "", "the batch contains an empty change")
+	return messages.Errorf(messages.Invalid, op, "", "one of the changes in the request is empty; each must create, update or delete an object")
 }
 
 // deleteTogether deletes an object. A processor or queue is deleted with its sockets if the same

@@ -65,7 +65,7 @@ func (c *change) placeGroup(m *messages.PlaceGroup) *messages.Error {
 	}
 	due := placements[i]
 	if due.Version != m.Expect {
-		return messages.Errorf(messages.Conflict, op, subject, "another request changed this Raft group's replicas first (found version %d, expected %d); try again", due.Version, m.Expect)
+		return messages.Errorf(messages.Conflict, op, subject, "the list of replicas was modified concurrently (found version %d, expected %d); try again", due.Version, m.Expect)
 	}
 	if reason := c.replicasWrong(due, m.Replicas); reason != "" {
 		return messages.Errorf(messages.Invalid, op, subject, "%s", reason)

@@ -14,8 +14,8 @@ import (
 // and on GODEBUG.
 func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	if level := FeatureLevel(c); level < messages.LevelSinks {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but sinks need level %d", level, messages.LevelSinks).
-			WithHint("the feature level rises after all nodes are upgraded")
+		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade all nodes to use sinks (the network is at feature level %d, and needs level %d)", level, messages.LevelSinks).
+			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	s := o.GetSink()
 	if s.To == "" {
@@ -36,7 +36,7 @@ func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	}
 	for _, state := range s.States {
 		if !slices.Contains(sinkurl.States(), state) {
-			return messages.Errorf(messages.Invalid, op, o.Name, "a sink cannot filter calls by the state %.40q", state).WithHint("the states of completed calls are: %s", strings.Join(sinkurl.States(), ", "))
+			return messages.Errorf(messages.Invalid, op, o.Name, "cannot export calls in the state %.40q: only completed calls are exported", state).WithHint("valid states: %s", strings.Join(sinkurl.States(), ", "))
 		}
 	}
 	o.GetSink().States = s.States

@@ -25,6 +25,6 @@ func (n *Node) removed(id messages.NodeID) bool {
 // endRemoved ends this node when another one says that it was removed. Its own
 // model cannot tell: it hears nothing any more of the groups that it was in.
 func (n *Node) endRemoved(by messages.NodeID) {
-	n.fail(messages.Errorf(messages.Denied, "join network", n.network(), "this node, %s, was "+model.RemovedText+", according to node %s", n.name(), n.nameOf(by)).
+	n.fail(messages.Errorf(messages.Denied, "join network", n.network(), "this node (%s) cannot rejoin the network, because it was "+model.RemovedText+" (reported by node %s)", n.name(), n.nameOf(by)).
 		WithHint("to join again, erase the data directory %s, or start the node with a different one", n.place.path))
 }

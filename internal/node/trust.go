@@ -188,7 +188,7 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 		}
 		kept, err := secret.WriteNew(path)
 		if err == nil && string(kept.Bytes()) != string(secret.Bytes()) {
-			err = messages.Errorf(messages.Conflict, "start node", n.name(), "the secret saved in %s does not match the new secret given to this node", path).
+			err = messages.Errorf(messages.Conflict, "start node", n.name(), "this node was given a network secret (the key that all nodes share), but already has a different one in %s", path).
 				WithHint("to switch to the new secret, stop all nodes, remove that file on each, and start them with the new secret")
 		}
 		return kept, err
@@ -237,7 +237,7 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 			WithHint("stop all nodes, and start each with the same --network-secret file; see docs/operations/security.md")
 	}
 	if n.config.Expect > 0 {
-		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "missing --network-secret: nodes that create a network with authentication must all have the same secret").
+		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "missing --network-secret: the nodes need a shared secret to authenticate each other").
 			WithHint("start each node with the same --network-secret file")
 	}
 	return given(trust.NewSecret(), nil)

@@ -21,9 +21,9 @@ func (s *Source) inspectBuiltin(ctx context.Context, p *messages.Processor, name
 	case functions == nil:
 		return "", nil, messages.Errorf(messages.NotFound, op, name, "no built-in module has this name").WithHint("the built-in modules are %s", strings.Join(catalog.Connections(), ", "))
 	case p.GetModule() != "" && p.GetModule() != name:
-		return "", nil, messages.Errorf(messages.Invalid, op, name, "the module must be %s, not %s", name, p.Module)
+		return "", nil, messages.Errorf(messages.Invalid, op, name, "--module must be omitted or set to %s, not %s", name, p.Module)
 	case p.GetBranch()+p.GetGittag()+p.GetCommit()+p.GetModulepath()+p.GetRequirements()+p.GetPython()+p.GetBuild()+p.GetApp() != "" || p.GetUseContainer() || len(p.GetOverrides()) > 0:
-		return "", nil, messages.Errorf(messages.Invalid, op, name, "a processor that runs built-in code cannot have a branch, tag, commit, packages, container or code override")
+		return "", nil, messages.Errorf(messages.Invalid, op, name, "built-in modules do not accept settings for your own code; remove any git, package, build, interpreter, container or code override settings")
 	case name == catalog.Files && p.GetApart():
 		return "", nil, messages.Errorf(messages.Denied, op, name, catalog.FilesNeedAdmin)
 	case name == catalog.Expr: // it does no I/O, and every workflow may need it

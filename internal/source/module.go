@@ -184,7 +184,7 @@ func (l python) readFunctions(ctx context.Context, m module, commit string, text
 func readable(m module, commit, by string, functions []*messages.Function, reason string) ([]*messages.Function, error) {
 	switch {
 	case reason != "":
-		return nil, messages.Errorf(messages.Invalid, "read module", m.name, "%s at commit %.10s cannot be read by %s: %s", m.file, commit, by, reason)
+		return nil, messages.Errorf(messages.Invalid, "read module", m.name, "the file %s (commit %.10s) cannot be parsed by %s: %s", m.file, commit, by, reason)
 	case len(functions) > maxFunctions:
 		return nil, messages.Errorf(messages.Exhausted, "read module", m.name, "module has too many public functions: %d (limit %d)", len(functions), maxFunctions)
 	}

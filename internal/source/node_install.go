@@ -211,7 +211,7 @@ func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
 // or read the version from a tag need one.
 func (n nodeInstall) copyCheckout(ctx context.Context, b *nodeBuild) error {
 	if err := errors.Join(os.RemoveAll(b.dir), copyFiles(n.checkout.dir, b.dir)); err != nil {
-		return fmt.Errorf("cannot copy the checkout: %w", err)
+		return fmt.Errorf("cannot copy the source code to the build directory: %w", err)
 	}
 	// An installer must not write through a link to a shared environment.
 	shared := filepath.Join(n.source.config.Dir, "environments") + string(filepath.Separator)
@@ -251,7 +251,7 @@ func (n nodeInstall) checkSiblings(dir string) error {
 			if manager == "npm" || manager == "yarn" && !n.project.manager.berry() {
 				remedy = "a range that includes the member's version"
 			}
-			return messages.Errorf(messages.Invalid, installing, n.checkout.module.name, "%s requires %s %q, but %s would install that package from the registry instead of using the workspace member in %s",
+			return messages.Errorf(messages.Invalid, installing, n.checkout.module.name, "%s requires %s %q, but %s would download that package instead of using your local copy in %s",
 				path.Join(s.from.folder, manifestFile), s.on.Name, s.spec, manager, s.on.folder).
 				WithHint("add both packages to the workspace, set the dependency's version to %s, and update the lock file", remedy)
 		}

@@ -23,7 +23,7 @@ func (s *Service) Resolve(ctx context.Context, request *connect.Request[messages
 		return nil, err
 	}
 	if level := s.cluster.Level(); level < messages.LevelResolve {
-		return nil, messages.Errorf(messages.Conflict, op, id, "upgrade required: short IDs need feature level %d, but the network is at level %d", messages.LevelResolve, level).
+		return nil, messages.Errorf(messages.Conflict, op, id, "upgrade all nodes to use shortened IDs (the network needs feature level %d, and is at level %d)", messages.LevelResolve, level).
 			WithHint("use the full ID, which -o wide shows, or finish the upgrade: flowcli upgrade check")
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)

@@ -186,7 +186,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 	if s.closed(p) && who != nil {
 		for _, grant := range u.Grants { // a token acts for its user
 			if who.Name != name && !who.Within(grant) {
-				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "cannot create the token: it would grant the permission %[2]s, which %[1]s does not have", who.Name, grant)
+				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the new token would grant the permission %[2]s, which you (%[1]s) do not have", who.Name, grant)
 			}
 		}
 		if who.Name == name && len(who.Only) > 0 && len(m.Privileges) == 0 {
@@ -194,7 +194,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 		}
 		for _, grant := range access.Grants(m.Privileges) {
 			if len(who.Only) > 0 && !covered(who.Only, grant) {
-				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the token used for this request does not allow %s", grant)
+				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the new token would grant the permission %s, which your current token does not have", grant)
 			}
 		}
 	}

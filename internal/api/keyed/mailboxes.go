@@ -97,7 +97,7 @@ func (s *Mailboxes) socket(ctx context.Context, op, name string) (o *messages.Ob
 			return refusal
 		}
 		if socket := o.GetSocket(); !socket.Keyed() && !socket.Kind.Method() && (!socket.Ordered || !socket.Kind.Durable()) {
-			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "this function's calls all share one mailbox, instead of one mailbox per key").
+			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "this operation needs a function whose calls are grouped by an argument, such as a tenant ID").
 				WithHint("to queue calls separately for each value of an argument, run `flowcli update socket %s --per ARGUMENT`", o.Name)
 		}
 		return nil

@@ -28,7 +28,7 @@ const (
 func (s *Service) Watch(ctx context.Context, request *connect.Request[messages.QueryMetricsRequest], stream *connect.ServerStream[messages.MetricsReport]) error {
 	m := proto.CloneOf(request.Msg)
 	if m.Until != 0 {
-		return messages.Errorf(messages.Invalid, watchOp, "", "a live stream of metrics cannot have an end time").WithHint("omit until, or use Metrics/Query")
+		return messages.Errorf(messages.Invalid, watchOp, "", "a live stream of metrics cannot have an end time").WithHint("omit the field `until`, or call the API method Metrics/Query for a fixed time range")
 	}
 	var previous *result
 	var sent *messages.MetricsReport

@@ -83,7 +83,7 @@ func (w *Workflows) answer(ctx context.Context, m *messages.AnswerRequest, heade
 		case m.Event == "":
 			return nil, messages.Errorf(messages.Invalid, op, subject, "an event name is required")
 		case m.Refuse && m.Data != nil:
-			return nil, messages.Errorf(messages.Invalid, op, subject, "data cannot be sent when rejecting an event; send a reason instead")
+			return nil, messages.Errorf(messages.Invalid, op, subject, "a rejection can include a reason, but not data; remove the data")
 		case len(m.Reason) > MaxReason:
 			return nil, messages.Errorf(messages.Invalid, op, subject, "the reason is too long: %d bytes (limit %d)", len(m.Reason), MaxReason)
 		case m.Data == nil:
@@ -193,8 +193,8 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	warning, err := w.Calls.DropLetterOf(bounded, old)
 	if err != nil {
 		// A retry with the same key finds the rerun and reaches this point again.
-		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as workflow %s, but the original workflow may still be listed as a dead letter: %s", calls.IDText(c.Id), reasonOf(err)).
-			WithHint("retry with the same key, or find the dead letter with `flowcli ls dead` and drop it")
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as workflow %s, but the original workflow may still be in the list of failed calls: %s", calls.IDText(c.Id), reasonOf(err)).
+			WithHint("find it with `flowcli ls dead` and drop it, or retry with the same idempotency key")
 	}
 	return rpc.Respond(&messages.SubmitResponse{Id: calls.IDText(c.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(),
 		Dropped: enqueued.GetDropped(), Position: position, Warning: strings.TrimSpace(warning + "\n" + w.savedTreeWarning(bounded, old))}, nil)
@@ -205,17 +205,17 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 	given := old.GetArguments().GetPositional()
 	switch {
 	case old.Step != nil && !old.Step.Answers:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "this is part %s of workflow %s, and cannot be rerun on its own", old.Step.Path, calls.IDText(old.Flowparent)).
-			WithHint("rerun that workflow, and select this part with --from (API field: from)")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "this call is step %s of workflow %s, and cannot be rerun on its own", old.Step.Path, calls.IDText(old.Flowparent)).
+			WithHint("rerun that workflow, and select this step with --from (API field: from)")
 	case old.Socket != messages.WorkflowSocket:
 		return nil, messages.Errorf(messages.Invalid, op, subject, "this ID belongs to a call of the function %s, not a workflow", old.Name)
 	case old.Finished == 0:
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the workflow is still running").WithHint("cancel it first with `flowcli workflow cancel`")
 	case old.Step.GetLoop().GetPassed() && m.From == "":
-		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun round %d of the loop: the loop has already moved on to a later round", old.Step.Loop.Round).
+		return nil, messages.Errorf(messages.Invalid, op, subject, "this ID refers to iteration %d of a loop, and a later iteration has already started", old.Step.Loop.Round).
 			WithHint("`flowcli rerun %s` resumes the loop where it failed", calls.IDText(old.Step.Loop.Call))
 	case old.State == messages.CallState_FINISHED && m.From == "":
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the workflow finished successfully, so nothing is left to run").WithHint("choose a starting part with --from (API field: from); --from root reruns everything")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the workflow finished successfully, so nothing is left to run").WithHint("to rerun all steps, use --from root; to start at one step, pass its path to --from (API field: from)")
 	}
 	var input []byte
 	if len(given) > 1 {
@@ -242,7 +242,7 @@ func (w *Workflows) again(ctx context.Context, op, subject string, old *messages
 	}
 	if at := start.Rerun.From; m.Data != nil && len(at) == 1 && at[0].Member == 0 && !tree.UsesInput(start.Parts, at[0].Part) &&
 		(!start.Parts[0].KeepInput || !gets(start.Parts, 0, at[0].Part)) { // there it would become the variable input
-		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot rerun with new input: the workflow definition sets all arguments of %s, so the input would be ignored", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the new input would be ignored, because all arguments of %s are fixed in the workflow definition", tree.Place(tree.PathOf(start.Parts, at[0].Part))).
 			WithHint("change the arguments in the definition and submit it again; if a function created this workflow, call that function again")
 	}
 	if m.Data == nil {

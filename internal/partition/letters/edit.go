@@ -69,7 +69,7 @@ func Edit(ctx *apply.Context, c *messages.EditDead) (*messages.Reply, *messages.
 		arguments = messages.Only(c.Value)
 	} else {
 		if c.Arguments == nil {
-			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "missing arguments: to edit a failed call, pass the function's arguments instead of a message value")
+			return nil, messages.Errorf(messages.Invalid, opEdit, subject(), "missing arguments: specify the new function arguments for this failed call")
 		}
 		with = call.EncodeArguments(c.Arguments)
 	}

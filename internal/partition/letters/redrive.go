@@ -86,7 +86,7 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages
 func redriveWorkflow(ctx *apply.Context, l dead.Content, c *messages.Enqueue) (*messages.Reply, *messages.Error) {
 	_, edited := dead.Edited(ctx.Tx, l.Letter)
 	if !workflows.Again(ctx, l.Call, c, edited) {
-		return nil, messages.Errorf(messages.Invalid, opRedrive, "dead letter "+messages.CallIDFrom(l.Call.Id).String(), "cannot retry this dead letter on its own: it is part of workflow %s", messages.CallIDFrom(l.Call.Flowparent)).
+		return nil, messages.Errorf(messages.Invalid, opRedrive, "dead letter "+messages.CallIDFrom(l.Call.Id).String(), "this failed call is part of workflow %s, and cannot be retried on its own", messages.CallIDFrom(l.Call.Flowparent)).
 			WithHint("retry that workflow instead")
 	}
 	retention.DropLetter(ctx, l.Letter)
@@ -140,15 +140,15 @@ func checkReadmission(ctx *apply.Context, k *socket.Socket, a *messages.Arrival,
 	switch {
 	case len(inputs) > 0:
 	case a.Input != "" || a.Argument != "":
-		return messages.Errorf(messages.Conflict, opRedrive, subject, "cannot retry the message: it supplies only one argument, and socket %s no longer combines arguments from several sources", k.Config.Name).
-			WithHint("add the socket's incoming plugs again, or send all arguments with `flowcli task run`")
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "this message contains only one argument, but function %s now needs all its arguments in one message", k.Config.Name).
+			WithHint("send all arguments with `flowcli task run`, or restore the plugs (connections) that supplied them")
 	default:
 		return calls.CheckCapacity(ctx, k, 1, call.Size(gate.Single(a.Argument, value)))
 	}
 	in, ok := gates.InputFor(k, inputs, a.Plug, a.Argument)
 	if !ok {
-		return messages.Errorf(messages.Conflict, opRedrive, subject, "cannot retry the message: socket %s no longer has an input for %s", k.Config.Name, inputName(a)).
-			WithHint("the socket's inputs are: %s", gate.Shown(inputs))
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "function %s no longer has an input for %s, so this message cannot be delivered", k.Config.Name, inputName(a)).
+			WithHint("its current inputs are: %s", gate.Shown(inputs))
 	}
 	return gates.CheckInput(opRedrive, k, in)
 }

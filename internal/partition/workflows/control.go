@@ -21,7 +21,7 @@ func Steer(ctx *apply.Context, place call.Place, m *messages.Steer) (*messages.R
 		return nil, refusal
 	}
 	if m.Upgrade && ctx.Partition.Level >= messages.LevelDurable {
-		return nil, messages.Errorf(messages.Invalid, "upgrade", "workflow "+rec.ID().String(), "only a call of a @durable function can be upgraded to new code")
+		return nil, messages.Errorf(messages.Invalid, "upgrade", "workflow "+rec.ID().String(), "this workflow cannot be switched to new code; only workflows written as @durable functions can")
 	}
 	if stateindex.Of(rec.State) != stateindex.Open || workflow.Paused(ctx.Tx, rec.Seq) == m.Pause {
 		return ctx.Unchanged(calls.CallReply(rec.Call)), nil
@@ -97,7 +97,7 @@ func findEvent(all []workflow.Waiting, m *messages.Answer, op, subject string) (
 	case len(paths) == 1:
 		return w, nil
 	case len(paths) > 1:
-		return w, messages.Errorf(messages.Conflict, op, subject, "the event is ambiguous: %d workflow parts are waiting for event %s: %s", len(paths), m.Event, abbreviate(paths)).WithHint("choose one with --path (path in the API)")
+		return w, messages.Errorf(messages.Conflict, op, subject, "%d steps are waiting for event %s, at these paths: %s", len(paths), m.Event, abbreviate(paths)).WithHint("choose one with --path (API field: path)")
 	case len(others) > 0:
 		return w, messages.Errorf(messages.Conflict, op, subject, "it does not wait for %s now, but for %s", m.Event, abbreviate(others))
 	}

@@ -42,7 +42,7 @@ func AcceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer, earl
 	case early && len(m.Event) > messages.MaxName:
 		return nil, messages.Errorf(messages.Invalid, opAnswer, subject, "the event's name is too long: %d bytes (limit %d)", len(m.Event), messages.MaxName)
 	case early && box.Unread(ctx.Tx) >= messages.MaxUnreadEvents:
-		refusal = messages.Errorf(messages.Exhausted, opAnswer, subject, "too many answers are queued for events that the workflow has not reached yet (limit %d)", messages.MaxUnreadEvents)
+		refusal = messages.Errorf(messages.Exhausted, opAnswer, subject, "the workflow has too many unread events (limit %d)", messages.MaxUnreadEvents)
 		refusal.RetryAfter = apply.FullRetry
 		return nil, refusal.WithHint("check the event's name, or retry later")
 	}

@@ -74,10 +74,10 @@ func before(ctx *apply.Context, m *messages.StartWorkflow) (uint64, *messages.Er
 	old := messages.CallIDFrom(m.Rerun.Of)
 	place, ok := call.Find(ctx.Tx, old)
 	if !ok || !workflow.Known(ctx.Tx, place.Seq) {
-		return 0, messages.Errorf(messages.NotFound, op, "workflow "+old.String(), "the workflow does not exist or is no longer stored").WithHint("run it again as a new workflow")
+		return 0, messages.Errorf(messages.NotFound, op, old.String(), "the workflow does not exist or is no longer stored").WithHint("run it again as a new workflow")
 	}
 	if !workflow.Load(ctx.Tx, place.Seq).Over {
-		return 0, messages.Errorf(messages.Conflict, op, "workflow "+old.String(), "the workflow is still running").WithHint("stop it with `flowcli workflow cancel`")
+		return 0, messages.Errorf(messages.Conflict, op, old.String(), "the workflow is still running").WithHint("stop it with `flowcli workflow cancel`")
 	}
 	if refusal := checkNotRerun(ctx, m, workflow.Load(ctx.Tx, place.Seq)); refusal != nil {
 		return 0, refusal
@@ -112,8 +112,8 @@ func checkResultsKept(ctx *apply.Context, m *messages.StartWorkflow, old *call.R
 				}
 			}
 			path := tree.PathOf(m.Parts, n)
-			return messages.Errorf(messages.Gone, op, "workflow "+old.ID().String(), "the result of %s is no longer stored, and later steps need it", tree.Place(path)).
-				WithHint("rerun from that part with --from %s", path)
+			return messages.Errorf(messages.Gone, op, old.ID().String(), "the result of %s is no longer stored, and later steps need it", tree.Place(path)).
+				WithHint("to compute that result again, rerun with --from %s", path)
 		}
 	}
 	return nil
@@ -159,7 +159,7 @@ func checkStart(ctx *apply.Context, id messages.CallID, m *messages.StartWorkflo
 	subject := func() string { return m.Name }
 	if ctx.Partition.Level < messages.LevelWorkflows {
 		return messages.Errorf(messages.Unavailable, op, m.Name, "workflows are not available until the upgrade of %s is complete", ctx.Group.Name()).
-			WithHint("try again shortly; `flowcli network` shows the feature level, which rises after the last node is upgraded")
+			WithHint("try again shortly; if the error persists, run `flowcli upgrade check`")
 	}
 	if reason := workflow.InvalidTreeReason(ctx.Partition.Level, m.Parts, m.OnError); reason != "" {
 		return messages.Errorf(messages.Invalid, op, m.Name, "%s", reason)

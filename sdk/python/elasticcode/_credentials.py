@@ -47,7 +47,9 @@ def _kept_token(address: str) -> str:
     if login.get("listeners") and at.scheme != "https" and at.hostname in ("localhost", "127.0.0.1", "::1"):
         for uid in _listeners(at.port or 0):
             if uid not in login["listeners"]:
-                raise Refused(f"the program that listens at {at.netloc} now belongs to another user (uid {uid}), so your token was not sent; run flowcli login again")
+                raise Refused(
+                    f"your token was not sent: the server at {at.netloc} runs as a different OS user (uid {uid}) than when you logged in; if you trust it, run flowcli login again"
+                )
     return str(login.get("token", ""))
 
 

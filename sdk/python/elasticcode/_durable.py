@@ -52,9 +52,7 @@ def durable(function: Any = None, /, **settings: Any) -> Any:
     execution from one wait to the next.
     """
     if retrying := settings.keys() & _RETRY_SETTINGS:
-        raise TypeError(
-            f"@durable has no setting {min(retrying)}, because retrying a durable function would repeat the same failure; set it on the tasks that the function submits"
-        )
+        raise TypeError(f"@durable has no setting {min(retrying)}; configure retries on the @task functions that this function calls")
     try:
         configure = task(**settings)
     except TypeError as error:

@@ -42,7 +42,7 @@ def missing(guesses: Mapping[str, str]) -> Callable[[object, str], NoReturn]:
 
 
 def no_chain(first: object, second: object) -> NoReturn:
-    raise TypeError("workflow parts cannot be joined with |: write pipeline([first, second])")
+    raise TypeError("the | operator cannot chain workflow steps; write pipeline([first, second])")
 
 
 # Hints for keyword arguments of other libraries or other methods. The empty name means too many positional

@@ -229,11 +229,13 @@ class Execution(Transaction):
         if missing is not None or self._unsent and not more:
             raise self._other_requests(missing)
         if self._ended() and not more and not may_end:
-            raise self._mismatch("", "the function ended during replay, but the original run was still waiting at this point")
+            raise self._mismatch("", "the resumed function ended early: its original run was still waiting at this point")
         if deadline != self._deadline() and deadline >= 0 and not any_deadline:
             timer = self.loop.next_timer()
             now, then = (f"{(time - turn['time']) / 1e6:.6f}".rstrip("0").rstrip(".") + " s" if time else "none" for time in (self._deadline(), deadline))
-            raise self._mismatch(timer.line if timer else "", f"the time until the next timer is {now} during replay, but was {then} in the original run")
+            raise self._mismatch(
+                timer.line if timer else "", f"a sleep or timeout changed when the function was resumed: the time left is {now}, but was {then} in the original run"
+            )
 
     def discard(self) -> None:
         """Frees the coroutine, with no effect on the call."""
@@ -377,9 +379,9 @@ class Execution(Transaction):
             result = self.program.encode(self._value, "result")
             return Ending("finished", _object(members + of_actor), result)
         if not isinstance(self._value, Continuation):
-            raise Rejected("the function must return the value of continue_as_new(): write `return continue_as_new(…)`")
+            raise Rejected("continue_as_new() was called, but its result was not returned; write `return continue_as_new(…)`")
         if of_actor:
-            raise Rejected("continue_as_new() cannot be used after the method has changed its state or reminders; those changes are saved only when the method returns a result")
+            raise Rejected("continue_as_new() would lose this method's changes to the actor's state or reminders; return a result instead to save them")
         unread = sorted(received["number"] for inputs in self._unread.values() for received in inputs)
         return Ending("continued", _object([*members, '"continue_as_new":' + self._value.args, '"unread":' + dumps(unread)]))
 

@@ -203,9 +203,7 @@ class Call:
         variables = self._known or os.environ
         self.id: str = variables.get("FLOW_CALL", "")  # the call's ID
         if not self.id:
-            raise Refused(
-                "this_call() was used outside a running call; to test a function that uses it, call the function as Socket(function)(…) inside `with testing.local(module):`"
-            )
+            raise Refused("this_call() only works in a function that Flow is running; in a test, use Socket(function)(…) inside `with testing.local(module):`")
         self.tracking: str = variables["FLOW_TRACKING"]  # the tracking ID that related calls share
         self.socket: str = variables["FLOW_SOCKET"]  # the socket's name
         self.attempt: int = int(variables["FLOW_ATTEMPT"])  # the attempt number
@@ -297,7 +295,7 @@ class Call:
         from ._uploads import add_artifact  # slow to import
 
         if (running := _scope.current.get()) is not None and running.durable:
-            raise Refused("a durable function cannot store an artifact; store it in a task that the function submits")
+            raise Refused("a @durable function cannot store an artifact (an output file); call a @task function that stores it")
         add_artifact(name, value, _local_artifacts.get())
 
     def temp_dir(self) -> Path:
@@ -326,7 +324,7 @@ class Call:
         generator, it returns immediately, and the value is stored together with the next yielded item.
         """
         if _scope.current.get() is not None:
-            raise Refused("an actor method or durable function cannot set a checkpoint, because its state or journal already records its progress")
+            raise Refused("an @actor method or @durable function cannot set a checkpoint; remove the checkpoint, because Flow saves their state automatically")
         self._checkpoints().checkpoint(value)
 
     @property
@@ -405,9 +403,7 @@ def execution(what: str) -> Execution:
     """Returns the running durable function. Outside one, it raises an error that names the caller's operation."""
     running = _scope.current.get()
     if running is None or not running.durable:
-        raise Refused(
-            f"{what} is only available in a @durable function, and not if you call that function directly; in a test, call it as Socket(function)(…) inside `with testing.local(module):`"
-        )
+        raise Refused(f"{what} is only available in a @durable function that Flow is running; in a test, use Socket(function)(…) inside `with testing.local(module):`")
     return cast("Execution", running)
 
 
