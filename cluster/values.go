@@ -100,7 +100,7 @@ func (r *Router) Fetch(ctx context.Context, group messages.GroupID, ref messages
 		return nil, err
 	}
 	if text, err = r.fetch(ctx, group, ref, index); err == nil && text == nil {
-		err = messages.Errorf(messages.NotFound, "fetch large value", fmt.Sprintf("%x", ref.Hash), "the call's data (%d bytes) is no longer stored in partition %d", ref.Size, group)
+		err = messages.Errorf(messages.NotFound, "fetch large value", fmt.Sprintf("%x", ref.Hash), "the call's data (%d bytes) is no longer stored; the call may have been deleted (partition %d)", ref.Size, group)
 	}
 	return text, err
 }

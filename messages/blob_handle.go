@@ -98,8 +98,8 @@ func ImportBlobs(text []byte, resolve func(Handle) (Reference, error)) ([]byte, 
 		return nil, Errorf(Invalid, op, "", "the data is not JSON")
 	}
 	if out = append(out, text[copied:]...); hasUncheckedHandle(out) {
-		return nil, Errorf(Invalid, op, "", "the value contains a malformed blob handle").
-			WithHint("send a handle as the node returned it, with only the keys %s, type, size and name", handleKey)
+		return nil, Errorf(Invalid, op, "", "the value contains a malformed blob handle (a JSON reference to an uploaded file)").
+			WithHint("send the JSON exactly as Flow returned it, with only the keys %s, type, size and name", handleKey)
 	}
 	return out, nil
 }

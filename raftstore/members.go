@@ -137,7 +137,7 @@ func (g *Group) TransferLeadershipAmong(ctx context.Context, heirs []Member) err
 		}
 	}
 	if to.Node == "" {
-		return messages.Errorf(messages.Unavailable, op, g.subject(), "no other voter is reachable to take over as leader")
+		return messages.Errorf(messages.Unavailable, op, g.subject(), "cannot reach any other node that can take over as Raft leader")
 	}
 	defer g.peers.hand()()
 	f := g.raft.Load().LeadershipTransferToServer(serverID(to.Node, to.Incarnation), raft.ServerAddress(to.Node))

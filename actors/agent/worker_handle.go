@@ -154,7 +154,7 @@ func (h *workerHandle) addOutstanding(works int) int {
 
 func (h *workerHandle) Send(some ...Work) error {
 	if h.addOutstanding(len(some)) == 0 {
-		return errors.New("cannot send the call: the worker process was reassigned")
+		return errors.New("cannot start the call: the worker process chosen for it is no longer available")
 	}
 	return h.worker.Send(some...)
 }

@@ -77,7 +77,7 @@ func (t *Transport) dial(ctx context.Context, to messages.NodeID, u use, group m
 		worker = workerOf(raw, to)
 		if u != useMessages || t.admitWorker(worker) != nil {
 			_ = raw.Close()
-			return nil, messages.Errorf(messages.Denied, op, subject, "permission denied: the target is a worker node, and either it is not authorized or this type of connection is only for servers")
+			return nil, messages.Errorf(messages.Denied, op, subject, "permission denied: that worker node is not authorized for this connection")
 		}
 	}
 	h := hello{use: u, group: group, network: network, from: t.config.Node, to: to}

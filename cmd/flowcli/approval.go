@@ -105,6 +105,6 @@ func onlyEvent(cmd *cobra.Command, net *client.Client, id, path string) (string,
 	case 1:
 		return events[0], nil
 	}
-	return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), id, "specify an event, because the workflow is waiting for several events: %s", listed(events)).
-		WithHint("name one: %s %s EVENT", cmd.CommandPath(), id)
+	return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), id, "the workflow is waiting for several events: %s", listed(events)).
+		WithHint("choose which one to answer: %s %s EVENT", cmd.CommandPath(), id)
 }

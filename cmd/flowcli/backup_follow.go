@@ -145,7 +145,7 @@ func (f *follower) checkNetwork(h archive.Header) error {
 	if h.Network == f.network {
 		return nil
 	}
-	return messages.Errorf(messages.Gone, "follow network", h.Name, "cannot continue the backup: the network's ID has changed, probably because it was restored")
+	return messages.Errorf(messages.Gone, "follow network", h.Name, "cannot continue the backup: the cluster has a different ID than when this backup started, probably after a restore")
 }
 
 // advance records the last indexes of a chunk, and reports whether the chunk must be appended.

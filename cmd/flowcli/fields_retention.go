@@ -11,11 +11,11 @@ func retentionFields(spec, parent string) []field {
 	}
 	return []field{
 		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long to retain successful and cancelled calls, in seconds or with a unit; 0 uses " + otherwise("7 days")},
-		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "for each socket, keep up to NUMBER successful calls and up to NUMBER cancelled calls; 0 uses " + otherwise("1,000,000")},
+		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "how many successful and cancelled calls to retain per socket (NUMBER of each); 0 uses " + otherwise("1,000,000")},
 		{path: spec + ".dead_age", long: "dead-age", form: asSeconds, usage: "how long to retain failed and expired calls, in seconds or with a unit; 0 uses " + otherwise("30 days")},
-		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "for each socket, keep up to NUMBER failed calls and up to NUMBER expired calls; 0 uses " + otherwise("100,000")},
+		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "how many failed and expired calls to retain per socket (NUMBER of each); 0 uses " + otherwise("100,000")},
 	}
 }
 
 var keepBytesField = field{path: "socket.keep_bytes", long: "keep-bytes", form: asSize,
-	usage: "delete the oldest finished calls when their values and blobs exceed this size, such as 200GiB; 0 means no limit (default 0)"}
+	usage: "storage limit for the data of finished calls, such as 200GiB; the oldest calls are deleted first; 0 means no limit (default 0)"}

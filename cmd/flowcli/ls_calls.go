@@ -235,10 +235,10 @@ func socketOfTask(ctx context.Context, net *client.Client, task string) (string,
 	case err != nil:
 		return "", err
 	case len(sockets) == 0:
-		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "the task has no socket (the address that receives its calls)").
+		return "", messages.Errorf(messages.NotFound, "list calls", "task "+task, "no socket (call queue) matches this task name").
 			WithHint("flowcli ls sockets")
 	case len(sockets) > 1:
-		return "", messages.Errorf(messages.Invalid, "list calls", "task "+task, "the task is ambiguous because it has several sockets: %v", sockets).
+		return "", messages.Errorf(messages.Invalid, "list calls", "task "+task, "several sockets (call queues) match this task name: %v", sockets).
 			WithHint("select one with --socket")
 	}
 	return sockets[0], nil

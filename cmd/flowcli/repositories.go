@@ -117,7 +117,7 @@ func (c *cli) theNetwork(ctx context.Context, connect func() (*client.Client, er
 		return nil, err
 	}
 	if len(found.Objects) == 0 {
-		return nil, messages.Errorf(messages.Unavailable, "find", "the network", "the network has not finished bootstrapping").WithHint("try again in a moment")
+		return nil, messages.Errorf(messages.Unavailable, "find", "the network", "Flow is still starting up").WithHint("try again in a moment")
 	}
 	return found.Objects[0], nil
 }

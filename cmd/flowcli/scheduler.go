@@ -13,7 +13,7 @@ var strategies = []string{"BALANCED", "EFFICIENT"}
 
 var schedulerFields = []field{
 	{path: "scheduler.strategy", long: "strategy", short: "s", form: asChoice, choices: strategies,
-		usage: "how to distribute a processor's workers: BALANCED spreads them across the scheduler's nodes, and EFFICIENT fills one node at a time (default BALANCED)"},
+		usage: "how to place workers: BALANCED spreads them across nodes; EFFICIENT fills one node at a time (default BALANCED)"},
 }
 
 var schedulerColumns = standard(

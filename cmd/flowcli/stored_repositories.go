@@ -136,7 +136,7 @@ func readSourceFiles(paths []string) (map[string]*messages.SourceFile, error) {
 		case !utf8.Valid(text):
 			return nil, messages.Errorf(messages.Invalid, "read", path, "the file is not UTF-8 text")
 		case files[name] != nil:
-			return nil, messages.Errorf(messages.Invalid, "read", path, "two files are named %s; file names must be unique, because a stored repository has no directories", name)
+			return nil, messages.Errorf(messages.Invalid, "read", path, "two files are named %s; rename one, because files are committed without their directory paths", name)
 		}
 		files[name] = &messages.SourceFile{Name: name, Text: string(text)}
 	}

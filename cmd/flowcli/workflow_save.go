@@ -139,7 +139,7 @@ func (c *cli) showSaved(ctx context.Context, name string) error {
 	text, err := c.savedTree(ctx, name)
 	if errors.Is(err, messages.NotFound) {
 		return messages.Errorf(messages.NotFound, "show workflow", name, "no workflow has this ID or name").
-			WithHint("list runs with `flowcli workflow ls`, or add --saved for saved workflows. If you chose the ID yourself with --id, also pass -s SOCKET")
+			WithHint("list IDs with `flowcli workflow ls`, and names with `flowcli workflow ls --saved`. To look up a custom ID set with --id, also pass -s SOCKET")
 	}
 	if err != nil {
 		return err

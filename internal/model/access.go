@@ -73,7 +73,7 @@ func (c *change) knowsAccess(op, name string) *messages.Error {
 		return nil
 	}
 	return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but user accounts need level %d", level, messages.LevelAccess).
-		WithHint("upgrade all nodes, then run `flowcli upgrade finish`")
+		WithHint("install a newer version of Flow on all nodes, then run `flowcli upgrade finish`")
 }
 
 func (c *change) checkUser(op string, o *messages.Object) *messages.Error {

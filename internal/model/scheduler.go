@@ -87,7 +87,7 @@ func (c *change) checkPlacing(op string, o *messages.Object, fields []string) *m
 // processors too.
 func (c *change) deleteScheduler(op string, o *messages.Object, force bool) *messages.Error {
 	if o.Name == DefaultScheduler {
-		return messages.Errorf(messages.Invalid, op, o.Name, "the default scheduler is built in and cannot be deleted").WithHint("the network needs the default scheduler, because new nodes are assigned to it")
+		return messages.Errorf(messages.Invalid, op, o.Name, "the default scheduler is built in and cannot be deleted").WithHint("new nodes are assigned to this scheduler, so it must always exist")
 	}
 	processors := slices.DeleteFunc(all(c, messages.Kind_KIND_PROCESSOR), func(p *messages.Object) bool {
 		return schedulerName(p) != o.Name || p.Status == Deleting

@@ -25,7 +25,7 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	c := &change{Tx: tx, index: index, now: now}
 	o := network(c)
 	if o == nil {
-		return messages.Errorf(messages.Invalid, op, "", "the restored data is incomplete: the cluster's configuration is missing")
+		return messages.Errorf(messages.Invalid, op, "", "corrupt data: the cluster's configuration is missing from the data being restored")
 	}
 	if refusal := checkNode(op, s.Founder); refusal != nil {
 		return refusal

@@ -71,7 +71,7 @@ func (n *Node) snapshotOf(ctx context.Context, id messages.GroupID, after []uint
 func (n *Node) localSnapshot(ctx context.Context, id messages.GroupID, after []uint64) (backup.Snapshot, error) {
 	rep := n.replicas.get(id)
 	if rep == nil {
-		return nil, messages.Errorf(messages.Unavailable, "back up network", id.Name(), "this node has no copy of this data")
+		return nil, messages.Errorf(messages.Unavailable, "back up network", id.Name(), "the node does not currently store the data requested for the backup; try again")
 	}
 	return backup.Local(ctx, rep.Group, n.router.ReadIndex, after)
 }
@@ -97,7 +97,7 @@ func (n *Node) remoteSnapshot(ctx context.Context, id messages.GroupID, after []
 		failed = errors.Join(failed, fmt.Errorf("node %s: %w", n.nameOf(holder), err))
 	}
 	if failed == nil {
-		failed = errors.New("cannot reach any node that stores this data")
+		failed = errors.New("cannot reach any node that stores the data to back up; check that the nodes are running")
 	}
 	return nil, messages.Errorf(messages.Unavailable, "back up network", id.Name(), "%v", failed)
 }

@@ -123,7 +123,7 @@ func (n *Node) backlogs(ctx context.Context, groups []messages.GroupID) map[mess
 
 // localDemand returns a recent report of this node's controller. The caller must not change it.
 func (n *Node) localDemand(ctx context.Context) (*messages.DemandReport, error) {
-	notLeader := messages.Errorf(messages.NotLeader, "get demand", messages.Meta.Name(), "this node is not the Raft leader")
+	notLeader := messages.Errorf(messages.NotLeader, "get demand", messages.Meta.Name(), "this node is not the Raft leader, so it cannot report autoscaling demand; try again in a moment")
 	if !n.leadsMeta() {
 		return nil, notLeader
 	}

@@ -61,7 +61,7 @@ func checkManifest(m *messages.Manifest) error {
 	case count > messages.MaxAppTasks:
 		return fmt.Errorf("the app has too many tasks: %d (limit %d)", count, messages.MaxAppTasks)
 	case size > messages.MaxManifest:
-		return fmt.Errorf("the description of the app's tasks is too large: %d bytes (limit %d)", size, messages.MaxManifest)
+		return fmt.Errorf("the app's task metadata (names, signatures and settings) is too large: %d bytes (limit %d); split the app into smaller apps", size, messages.MaxManifest)
 	}
 	for _, s := range m.Sockets {
 		if err := calendar.Check("read settings of", s.Name, cmp.Or(s.Socket.GetCron(), "@daily"), s.Socket.GetTimezone()); err != nil {

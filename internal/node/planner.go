@@ -155,7 +155,7 @@ func (n *Node) openAssigned(ctx context.Context, group messages.GroupID, due *me
 	if int(group) >= len(latest) || !slices.ContainsFunc(latest[group].Replicas, func(r *messages.Replica) bool {
 		return r.Node == due.Node && r.Incarnation == due.Incarnation
 	}) {
-		return errors.New("the replica has been moved to another node")
+		return errors.New("this node no longer needs to store this data, because the replica has been reassigned")
 	}
 	return n.openDue(ctx, group, due)
 }

@@ -67,8 +67,8 @@ func (s *Service) CheckRemoval(ctx context.Context, op string, node *messages.Ob
 		return messages.Errorf(messages.Unavailable, op, "node "+node.Name, "cannot check whether the node has the only copy of a blob: %v", err).
 			WithHint("try again, or skip the check with --force")
 	case endangered > 0:
-		return messages.Errorf(messages.Conflict, op, "node "+node.Name, "the node may have the only copy of %s", rpc.Count(endangered, "blob")).
-			WithHint("start the node and run `flowcli node drain %s --leave`, which waits until its blobs have moved; if the node is lost, use --force", node.Name)
+		return messages.Errorf(messages.Conflict, op, "node "+node.Name, "the node may have the only copy of %s (files or binary data used by calls)", rpc.Count(endangered, "blob")).
+			WithHint("start the node and run `flowcli node drain %s --leave` to move this data first; if the node is permanently lost, use --force", node.Name)
 	}
 	return nil
 }

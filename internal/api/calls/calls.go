@@ -83,7 +83,7 @@ func (s *Service) result(ctx, wait context.Context, op string, id messages.CallI
 	}
 	if err != nil && rpc.TimedOut(ctx, wait) {
 		return s.Reached(ctx, op, id, messages.Errorf(messages.Deadline, op, "call "+id.String(), "timed out after %v reading the call's state", limit).
-			WithHint("the call's partition is not responding; try again"))
+			WithHint("the nodes that store the call are not responding; try again"))
 	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())

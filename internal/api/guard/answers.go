@@ -50,7 +50,7 @@ func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages
 				continue
 			}
 			if err = g.has(ctx, who, need); errors.Is(err, messages.NotFound) { // do not reveal which one
-				return messages.Errorf(messages.Denied, "answer", "", "%s lacks the permission RUN_TASK on one of the workflow's sockets, or one of those sockets does not exist", who.Name)
+				return messages.Errorf(messages.Denied, "answer", "", "the workflow calls a function that does not exist or that %s is not allowed to run (permission RUN_TASK)", who.Name)
 			}
 		}
 	}

@@ -84,7 +84,7 @@ func (g *Guard) checkAnyName(ctx context.Context, who *identity, need access.Nee
 			return err
 		}
 	}
-	return messages.Errorf(messages.Denied, verbOf(right), "", "permission denied: %s needs the permission %s on at least one object", who.Name, right).
+	return messages.Errorf(messages.Denied, verbOf(right), "", "permission denied: %s has not been granted the permission %s", who.Name, right).
 		WithHint("%s", who.grantHint(right, nil))
 }
 

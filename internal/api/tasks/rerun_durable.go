@@ -14,10 +14,10 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	subject := "call " + m.Id
 	switch {
 	case m.From != "":
-		return nil, messages.Errorf(messages.Invalid, op, subject, "this call runs a durable function, so a rerun must start at a turn number (a position in the call's history), not at a workflow step").
-			WithHint("pass a turn number to --from (API field: from_turn); `flowcli workflow show %s` lists the turns", m.Id)
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the starting point must be a number, not a step name, when you rerun a @durable function").
+			WithHint("run `flowcli workflow show %s`, and pass one of the listed turn numbers to --from (API field: from_turn)", m.Id)
 	case m.Data != nil:
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the arguments of a durable call cannot change in a rerun").
+		return nil, messages.Errorf(messages.Invalid, op, subject, "a @durable function can be rerun only with its original arguments").
 			WithHint("submit a new call instead")
 	}
 	home := messages.CallIDFrom(old.Id).Partition()
@@ -29,7 +29,7 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	}
 	id := calls.IDText(call.Id)
 	if _, err := w.Calls.DropLetterOf(ctx, old); err != nil {
-		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as call %s, but the original call may still be listed as a dead letter: %s", id, reasonOf(err)).
+		return nil, messages.Errorf(messages.Unavailable, op, subject, "the rerun started as call %s, but removing the original call from the dead-letter list failed: %s", id, reasonOf(err)).
 			WithHint("retry with the same idempotency key, or find the dead letter with `flowcli ls dead` and drop it")
 	}
 	return &messages.SubmitResponse{Id: id, State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}, nil

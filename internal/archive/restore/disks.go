@@ -136,7 +136,7 @@ func (d *disk) replica(id messages.GroupID) (*raftstore.Offline, error) {
 	}
 	held, ok := d.held[id]
 	if !ok {
-		return nil, errors.New("the data directory has no replica of the Raft group")
+		return nil, errors.New("this directory has no copy of the data being recovered")
 	}
 	o, err := d.store.Remains(held)
 	if err == nil {

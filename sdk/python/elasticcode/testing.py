@@ -505,10 +505,10 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
         raise Refused("the second argument (events) must be a dict that maps event names to answers; to use several modules, pass them as a list: testing.local([orders, crawl])")
     for name, answer in (events or {}).items():
         if isinstance(answer, BaseException):
-            raise Refused(f"an exception cannot be used as the answer to an event; to refuse the event {name}, pass testing.Refusal({str(answer)!r})")
+            raise Refused(f"events[{name!r}] cannot be an exception; to simulate a rejected approval, pass testing.Refusal({str(answer)!r})")
         if callable(answer):
             raise Refused(
-                f"the value for {name} in the second argument (events) cannot be a function; to mock a function, use the first argument: testing.local([module, {{{name!r}: …}}])"
+                f"events[{name!r}] cannot be a function; to mock a function, pass the mock in the first argument: testing.local([module, {{{name!r}: …}}])"
             )
     here = Local(_by_socket(functions), events or {})
     before = _client.use(here)

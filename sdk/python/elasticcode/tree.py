@@ -81,7 +81,7 @@ def document(part: Part) -> dict[str, Any]:
     if isinstance(part, Sockets):
         return document(part.step())
     if isinstance(part, Result):
-        raise Refused(f"{part!r} has already been sent, so it cannot be a workflow step; use socket.step(…) instead")
+        raise Refused(f"{part!r} has already been submitted, so it cannot be a workflow step; to define a step without running it, use socket.step(…)")
     if isinstance(getattr(part, "__self__", None), (Sockets, Tree)):
         raise Refused(f"the method {part.__name__} of {part.__self__!r} is missing its parentheses: write socket.step(…) or socket.map(…)")
     if inspect.isfunction(part) and part.__module__ == __name__:
@@ -92,13 +92,13 @@ def document(part: Part) -> dict[str, Any]:
         )
     if isinstance(part, str) and re.fullmatch(r"[^\W\d][\w-]*(\.[^\W\d][\w-]*)+", part):
         raise Refused(
-            f"{part!r} is a string, not a workflow part; to run the function with this name, write Socket({part!r}). If you called socket(…) and it returned this string, write socket.step(…) instead"
+            f"{part!r} is a string, not a workflow step; if it is a function's name, write Socket({part!r}); if it is the result of socket(…), write socket.step(…) instead"
         )
     if isinstance(part, (list, tuple)) and any(isinstance(member, (Tree, Sockets)) for member in part):
         raise Refused(f"{part!r} is a list, not a workflow part: write parallel([…]) to run its items concurrently, or pipeline([…]) to run them in order")
     if inspect.isfunction(part):
         raise Refused(f"{part.__name__} is a plain Python function; to use it in a workflow, write Socket({part.__name__})")
-    raise Refused(f"{part!r} is a value, not a workflow part; calling socket(…) runs the function immediately, so to create a step, write socket.step(…) instead")
+    raise Refused(f"{part!r} is a value, not a workflow step; write socket.step(…) instead of socket(…), which runs the function immediately and returns its result")
 
 
 def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
@@ -109,7 +109,7 @@ def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
     if isinstance(over, str):
         warnings.warn("each character of this string becomes a call: pass a list such as text.splitlines(), or list(text) if this is intended", stacklevel=2 + frames)
     if "Directory" in getattr(type(over), "__flow_kinds__", ()):
-        raise Refused(f"{over!r} is not a list: to use its files, pass directory.files.values()")
+        raise Refused(f"{over!r} is a directory, not a list: to use its files, pass directory.files.values()")
     if isinstance(over, os.PathLike):
         raise Refused(f"{over!r} is a file path, not a list: to use its lines, pass path.read_text('utf-8-sig').splitlines()")
     if type(over).__name__ == "DataFrame":  # iterating over it would yield column names
@@ -235,12 +235,12 @@ class Tree(Generic[R]):
         return self.document
 
     def __iter__(self) -> Iterator[Any]:
-        raise TypeError("cannot iterate over a workflow that has not been sent; call its submit() method, and iterate over the result")
+        raise TypeError("cannot iterate over a workflow that has not been submitted; call its submit() method, and iterate over the result")
 
     if not TYPE_CHECKING:  # type checkers would consider a Tree awaitable
 
         def __await__(self):
-            raise TypeError("cannot await a workflow that has not been sent; write `await workflow.submit()` instead")
+            raise TypeError("cannot await a workflow that has not been submitted; write `await workflow.submit()` instead")
 
         __getattr__ = _hints.missing(_hints.OF_TREES)
         __or__ = _hints.no_chain
@@ -275,7 +275,7 @@ class Wait(Tree[Any]):
         if not isinstance(name, str) or not 0 < len(name.encode()) <= _MAX_EVENT_NAME:
             raise Refused(f"an event's name must be a string of 1 to {_MAX_EVENT_NAME} bytes, not {name!r}")
         if "or_else" in fields or fields.get("gives", "answer") != "answer":
-            raise Refused("the arguments or_else= and gives= cannot be used with `await event(…)`, which always returns the answer; to handle a timeout, catch TimeLimit")
+            raise Refused("the arguments or_else= and gives= cannot be used with `await event(…)`; remove them, and catch TimeLimit to handle a timeout")
         answer = yield from execution.event(name, None if timeout is None else _time.seconds(timeout), line)
         if answer is None:
             raise remote_error({"type": "timeout", "message": f"event {name} was not answered within {timeout}{'' if isinstance(timeout, str) else 's'}"})
@@ -425,6 +425,6 @@ def segment(
     """
     step = {field: value for field, value in document(socket).items() if field != "input"}
     if "run" not in step:
-        raise Refused(f"segment() needs a single socket or step, not {socket!r}")
+        raise Refused(f"segment() expects one function to run, written as Socket(…) or socket.step(…), but got {socket!r}")
     arguments = [[t] if isinstance(t, str) or not isinstance(t, Iterable) else list(t) for t in tuples]  # ("a") is a string, not a tuple
     return Tree({"segment": step.pop("run"), **step, "tuples": arguments, "size": size, **_options(name, timeout, or_else, on_error), **_of_list(concurrency, errors)})
