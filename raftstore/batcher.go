@@ -62,7 +62,7 @@ func startBatcher(begin beginEntry, committed func(time.Duration), refusal func(
 }
 
 // errFull says that the queue is at its bound.
-var errFull = errors.New("the node is overloaded: too many writes are waiting")
+var errFull = errors.New("the node is overloaded: too many writes are waiting; try again in a moment")
 
 // submit proposes a command and waits for its result. When the context ends
 // first, the command may still be applied.

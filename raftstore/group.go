@@ -141,7 +141,7 @@ func (g *Group) Send(c messages.Command, answered func(result messages.Result, i
 // Closed is closed when the replica has, and answers nothing any more.
 func (g *Group) Closed() <-chan struct{} { return g.batcher.stop }
 
-const opPropose = "propose"
+const opPropose = "write to"
 
 // takes says why a command cannot be proposed here now.
 func (g *Group) takes(c messages.Command) error {

@@ -196,7 +196,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 		return err
 	}
 	if n, err := io.Copy(c.conn, data); err != nil || n != req.Size {
-		return errors.Join(err, errors.New("snapshot transfer is incomplete"))
+		return errors.Join(err, errors.New("cannot send the whole Raft snapshot to the other node"))
 	}
 	return c.stream.ReadAnswer(resp)
 }

@@ -78,7 +78,7 @@ func (l *List) announce(ctx context.Context, from peer.Worker, q *messages.NodeI
 	_, _, badAddress := net.SplitHostPort(q.PeerAddress)
 	tooLong := func(s string) bool { return len(s) > messages.MaxName }
 	if badAddress != nil || q.Cpus > maxCPUs || slices.ContainsFunc([]string{q.Name, q.ApiAddress, q.PeerAddress, q.Version, q.Isolation}, tooLong) {
-		return nil, messages.Errorf(messages.Invalid, "add node", "", "the node's registration is invalid: it has a malformed address, too many CPUs, or a field that is longer than %d bytes", messages.MaxName)
+		return nil, messages.Errorf(messages.Invalid, "add node", "", "the node's settings are invalid; check that its address is HOST:PORT, that --cpus is not too high, and that its name and addresses are at most %d bytes each", messages.MaxName)
 	}
 	if q.AnyName && len(q.Name) > maxAutomaticName {
 		return nil, messages.Errorf(messages.Invalid, "add node", q.Name, "the host name is too long for a node name (limit %d bytes)", maxAutomaticName).WithHint("set --name")

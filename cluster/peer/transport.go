@@ -130,7 +130,7 @@ func (t *Transport) handler(kind Kind) (Handler, error) {
 	if h, ok := t.handlers[kind]; ok {
 		return h, nil
 	}
-	return nil, messages.Errorf(messages.Unavailable, "handle message of kind", fmt.Sprint(kind), "node %s does not support this message kind; it may be starting, or running an older version", t.config.Node)
+	return nil, messages.Errorf(messages.Unavailable, "handle message of kind", fmt.Sprint(kind), "node %s cannot handle this request from another node; it may still be starting, or be running an older version", t.config.Node)
 }
 
 // OnConnect calls f each time a message connection to or from a node begins.

@@ -143,7 +143,7 @@ func (r *Rotator) Handle(_ context.Context, _ messages.NodeID, body []byte) ([]b
 	}
 	next, err := trust.FromBytes(q.Secret)
 	if err != nil || r.config.Identity == nil {
-		return nil, messages.Errorf(messages.Invalid, "rotate", "the network's secret", "either this node has no current secret, or the new secret is invalid: %v", err)
+		return nil, messages.Errorf(messages.Invalid, "rotate", "the network's secret", "the new secret is invalid, or this node was started without a secret: %v", err)
 	}
 	r.stepping.Lock()
 	defer r.stepping.Unlock()

@@ -109,7 +109,7 @@ func (w *WorkerIdentity) Join(ctx context.Context, over peer.Network, address st
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrNoJoinResponse, err)
 	case response.Error != nil && !w.believesErrorOn(c):
-		return nil, messages.Errorf(messages.Unavailable, opJoin, address, "the server rejected the join request, and its certificate is not valid for this network")
+		return nil, messages.Errorf(messages.Unavailable, opJoin, address, "the join request was rejected by a server whose certificate this node does not trust; check that the address belongs to the right network")
 	case response.Error != nil:
 		return nil, response.Error.Err()
 	case token.IsZero():

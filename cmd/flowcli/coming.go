@@ -19,7 +19,7 @@ type coming struct {
 }
 
 // errCanRun ends a watch whose purpose is reached.
-var errCanRun = errors.New("stopped waiting because the processor is ready")
+var errCanRun = errors.New("the processor is ready")
 
 // wait tells on stderr how the processor comes to life, until it can run what
 // was asked for.
@@ -66,7 +66,7 @@ func (p coming) wait(ctx context.Context) error {
 		return messages.Errorf(messages.Deadline, "wait for processor", name, "the processor is not ready yet (status: %s)", told).
 			WithHint("the processor is still starting in the background; to check on it, run: flowcli ls processor -n %s", name)
 	case err == nil:
-		return messages.Errorf(messages.Unavailable, "wait for processor", name, "the node stopped sending status updates")
+		return messages.Errorf(messages.Unavailable, "wait for processor", name, "the node stopped sending status updates; to see whether the processor is ready, run `flowcli ls processor`")
 	}
 	return err
 }

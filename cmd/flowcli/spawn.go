@@ -30,7 +30,7 @@ type forDev struct {
 func spawnCommand(c *cli, dev forDev) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spawn",
-		Short: "Deploy a module and create a socket for each function",
+		Short: "Deploy a module so that its functions can be called",
 		Long: `Deploy a module from a git repository.
 
 spawn creates a queue, a processor, and a socket named MODULE.FUNCTION for each public

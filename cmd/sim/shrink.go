@@ -31,7 +31,7 @@ func shrink(ctx context.Context, args []string) error {
 		return err
 	}
 	if len(r.Violations) == 0 {
-		return fmt.Errorf("cannot shrink %s: the run violates no invariant with this build", f.Arg(0))
+		return fmt.Errorf("cannot shrink %s: the simulation passes with this build, so there is no failure to minimize", f.Arg(0))
 	}
 	o.Script = r.Script
 	small, err := sim.Shrink(ctx, g, o, r.Violations[0].Promise, runs, func(o sim.Options, what string) {

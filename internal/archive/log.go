@@ -32,7 +32,7 @@ func LogOf(backup string) string { return strings.TrimSuffix(backup, Suffix) + L
 // AppendPiece writes one segment of a log.
 func AppendPiece(to io.Writer, piece []byte) error {
 	if len(piece) > math.MaxUint32 {
-		return fmt.Errorf("cannot write backup log: segment is too large: %d bytes", len(piece))
+		return fmt.Errorf("cannot write backup log: too much data for one write: %d bytes (limit 4 GiB)", len(piece))
 	}
 	head := binary.BigEndian.AppendUint32(make([]byte, 0, 8+len(piece)), uint32(len(piece)))
 	_, err := to.Write(append(binary.BigEndian.AppendUint32(head, ^uint32(len(piece))), piece...))
@@ -50,7 +50,7 @@ func Pieces(log io.Reader, take func(*Reader) (more bool, err error)) error {
 		}
 		n := binary.BigEndian.Uint32(head[:])
 		if n != ^binary.BigEndian.Uint32(head[4:]) {
-			return fmt.Errorf("cannot read backup log: invalid segment length: %w", ErrDamaged)
+			return fmt.Errorf("cannot read backup log: the file contains an invalid length field: %w", ErrDamaged)
 		}
 		length := int64(n)
 		piece := &countingReader{from: io.LimitReader(log, length)}

@@ -61,7 +61,7 @@ func open(s settings) (map[string]function, error) {
 	case catalog.S3:
 		return openS3(s)
 	}
-	return nil, errors.New("this node does not support this type of connection; upgrade the node")
+	return nil, errors.New("this node does not support this built-in function; upgrade the node")
 }
 
 // call is one attempt of a call.

@@ -42,7 +42,7 @@ type Seat struct {
 
 // Enter takes the lowest free slot and free ports, and tells others of it.
 func Enter(ctx context.Context, dir string, o Options) (*Seat, error) {
-	const op = "register with the nodes on this machine"
+	const op = "announce this node to other local nodes"
 	held, err := lockWaiting(ctx, filepath.Join(dir, gate))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", op, err)
@@ -147,7 +147,7 @@ func (s *Seat) Neighbours() ([]Entry, error) {
 func (s *Seat) Claim(ctx context.Context) (bool, error) {
 	held, err := lockWaiting(ctx, filepath.Join(s.dir, gate))
 	if err != nil {
-		return false, fmt.Errorf("cannot lock the file that decides which node on this machine creates the network: %w", err)
+		return false, fmt.Errorf("cannot acquire the startup lock file shared by the nodes on this machine: %w", err)
 	}
 	defer held.Close()
 	others, err := s.Others()

@@ -103,14 +103,14 @@ const OutdatedText = "the network is at feature level"
 // Outdated is the refusal of a node whose build cannot follow its network.
 func Outdated(op string, info *messages.NodeInfo, level uint32) *messages.Error {
 	return messages.Errorf(messages.Denied, op, info.GetName(), OutdatedText+" %d, but this node (version %s) supports levels up to %d", level, info.GetVersion(), info.GetFeatureLevel()).
-		WithHint("run the same version as the other nodes; a network's feature level cannot be lowered")
+		WithHint("upgrade this node to the same version as the other nodes; a network's feature level cannot be lowered")
 }
 
 // supports says that a command which was carried out demands more than this build
 // can do: its replica must stop, since what follows may be nothing that it knows.
 func (machine Machine) supports(m proto.Message) error {
 	if raised, ok := m.(*messages.RaiseFeatureLevel); ok && raised.Level > machine.Supports {
-		return fmt.Errorf(OutdatedText+" %d, but this build supports levels up to %d: upgrade this node", raised.Level, machine.Supports)
+		return fmt.Errorf(OutdatedText+" %d, but this node's version supports levels up to %d: upgrade this node", raised.Level, machine.Supports)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (machine Machine) supports(m proto.Message) error {
 func (k checker) levels() error {
 	for _, o := range all(k.view, messages.Kind_KIND_NODE) {
 		if level := FeatureLevel(k.view); o.GetNode().FeatureLevel < level {
-			return fmt.Errorf("node %s is too old: it supports feature levels up to %d, but the network is at level %d", o.Name, o.GetNode().FeatureLevel, level)
+			return fmt.Errorf("corrupt data: node %s is recorded as supporting feature levels up to %d, but the network is at level %d", o.Name, o.GetNode().FeatureLevel, level)
 		}
 	}
 	return nil

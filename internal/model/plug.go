@@ -63,7 +63,7 @@ func (c *change) checkPlugArgument(op string, o, target *messages.Object) *messa
 	}
 	function := target.GetSocket().Function
 	refused := func(format string, args ...any) *messages.Error {
-		return messages.Errorf(messages.Invalid, op, o.Name, "function %s of socket %s %s", function, target.Name, fmt.Sprintf(format, args...))
+		return messages.Errorf(messages.Invalid, op, o.Name, "the destination function %s (socket %s) %s", function, target.Name, fmt.Sprintf(format, args...))
 	}
 	switch {
 	case p.Argument == "" && byPlace, p.Argument != "" && (anyName || slices.Contains(names, p.Argument)):
@@ -95,11 +95,11 @@ func (c *change) checkPlugCount(op string, o, source, target *messages.Object) *
 	}
 	switch {
 	case others(source, (*messages.Plug).GetSource) >= messages.MaxPlugs:
-		return messages.Errorf(messages.Exhausted, op, o.Name, "too many outgoing plugs (limit %d) on socket %s", messages.MaxPlugs, source.Name).
+		return messages.Errorf(messages.Exhausted, op, o.Name, "too many outgoing plugs: at most %d can forward data from socket %s", messages.MaxPlugs, source.Name).
 			WithHint("fan out in two stages: send the results to a function that just returns its argument, and connect the other destinations to that function")
 	case others(target, (*messages.Plug).GetTarget) >= messages.MaxPlugs:
-		return messages.Errorf(messages.Exhausted, op, o.Name, "too many incoming plugs (limit %d) on socket %s", messages.MaxPlugs, target.Name).
-			WithHint("connect some of the sources to a second socket for the same function")
+		return messages.Errorf(messages.Exhausted, op, o.Name, "too many incoming plugs: at most %d can forward data to socket %s", messages.MaxPlugs, target.Name).
+			WithHint("add a second socket for the same function, and point some of the plugs at the new socket")
 	}
 	return nil
 }

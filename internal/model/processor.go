@@ -106,7 +106,7 @@ func (c *change) checkPin(op string, o *messages.Object) *messages.Error {
 	node := find(c, messages.Kind_KIND_NODE, p.Hostname)
 	if node == nil {
 		return messages.Errorf(messages.NotFound, op, o.Name, "the network has no node named %q", p.Hostname).
-			WithHint("nodes: %s; omit the host to run on any node", listed(namesOf(all(c, messages.Kind_KIND_NODE))))
+			WithHint("set --hostname to one of: %s; or omit it to run on any node", listed(namesOf(all(c, messages.Kind_KIND_NODE))))
 	}
 	p.Hostname = node.Name
 	return nil

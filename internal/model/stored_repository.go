@@ -117,7 +117,7 @@ func (c *change) storeCommit(m *messages.StoreCommit) *messages.Error {
 	r, size := StoredRepository(c, m.Repository), int64(proto.Size(commit))
 	switch {
 	case len(commit.GetHash()) != 40:
-		return messages.Errorf(messages.Invalid, op, address, "the commit has no valid hash")
+		return messages.Errorf(messages.Invalid, op, address, "internal error: the commit has no valid hash")
 	case size > messages.MaxCommitSize:
 		return messages.Errorf(messages.Invalid, op, address, "the commit is too large: %d bytes (limit %d)", size, messages.MaxCommitSize).WithHint("deploy larger code from a git host")
 	case r.GetHead() == commit.Hash:
@@ -125,7 +125,7 @@ func (c *change) storeCommit(m *messages.StoreCommit) *messages.Error {
 	case r == nil && commit.Parent != "":
 		return noRepository(op, m.Repository)
 	case r == nil && len(processorsUsing(c, m.Repository)) > 0: // for an earlier release, this was the address of an SSH host
-		return messages.Errorf(messages.Conflict, op, address, "name conflict: code is already deployed from an external git repository whose address is the same as this name").WithHint("choose another name")
+		return messages.Errorf(messages.Conflict, op, address, "name conflict: this name already refers to an external git repository that deployed code uses").WithHint("choose another name")
 	case r != nil && commit.Parent == "":
 		return messages.Errorf(messages.Conflict, op, address, "a repository with this name already exists").WithHint("choose another name, or edit the existing code")
 	case commit.Parent != r.GetHead() && !plant.On(plant.CommitIgnoresParent):
@@ -178,12 +178,12 @@ func (k checker) storedRepositories() error {
 			commits, size = commits+1, size+int64(proto.Size(commit))
 		}
 		if commits != r.Commits || size != r.Size {
-			return fmt.Errorf("repository %s has wrong totals: %d commits and %d bytes are recorded, but its history has %d commits and %d bytes", r.Name, r.Commits, r.Size, commits, size)
+			return fmt.Errorf("corrupt data: repository %s should have %d commits and %d bytes, but its history has %d commits and %d bytes", r.Name, r.Commits, r.Size, commits, size)
 		}
 		reachable += commits
 	}
 	if stored := int64(len(keysBelow(k.view, []byte(storedCommits)))); stored != reachable {
-		return fmt.Errorf("commit count mismatch: %d commits are stored, but %d belong to a repository", stored, reachable)
+		return fmt.Errorf("corrupt data: %d commits are stored, but %d belong to a repository", stored, reachable)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func (c Config) validateRole() error {
 	switch c.Role {
 	case "", messages.RoleAll, messages.RoleServer:
 		if c.JoinToken != "" {
-			return errors.New("--join-token: requires --role worker; a server joins with an invitation from `flowcli node invite`")
+			return errors.New("--join-token: requires --role worker; to add this node as a server instead, use an invitation from `flowcli node invite`")
 		}
 		if c.Role == messages.RoleServer && c.CPUs != 0 {
 			return errors.New("--cpus cannot be used with --role server, because a server does not run functions; to run functions on this node, use --role all")

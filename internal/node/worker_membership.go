@@ -211,7 +211,7 @@ func (w *workerNode) requestAny(ctx context.Context, kind peer.Kind, m proto.Mes
 	if err != nil {
 		return nil, err
 	}
-	err = messages.Errorf(messages.Unavailable, "ask a server", "", "this node has not joined a network yet")
+	err = messages.Errorf(messages.Unavailable, "send a request to a server", "", "this node has not joined a network yet")
 	for i, s := range w.serversInOrder() {
 		if prefer {
 			w.mu.Lock()

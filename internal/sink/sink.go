@@ -46,7 +46,7 @@ func (p *PartialWrite) Unwrap() error { return p.Err }
 
 // errTimeUsed is the reason for a PartialWrite that stopped only because its deadline was near. The
 // sink has not failed.
-var errTimeUsed = errors.New("the write to the sink ran out of time before all calls were exported")
+var errTimeUsed = errors.New("the export timed out partway; the remaining calls will be exported later")
 
 // writeOneLimit is the timeout for one call in writeEach.
 const writeOneLimit = 20 * time.Second

@@ -115,7 +115,7 @@ func (e engine) pin(ctx context.Context, name string) (string, error) {
 // registry.
 func (e engine) pull(ctx context.Context, name string) error {
 	if strings.HasPrefix(name, "localhost/") || strings.HasPrefix(name, "sha256:") {
-		return errors.New("the image cannot be pulled: its name starts with localhost/ or sha256:, so it is not in a registry")
+		return errors.New("an image whose name starts with localhost/ or sha256: cannot be pulled from a registry")
 	}
 	if _, err := e.ask(ctx, buildLimit, "pull", "--quiet", name); err != nil {
 		return fmt.Errorf("pulling the image failed: %w", err)

@@ -220,5 +220,5 @@ func checkBuild(p *messages.Processor, m module) error {
 	if p.GetBuild() == "" || m.language == messages.NodeJS {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules").WithHint("remove it with --build ''")
+	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules").WithHint("to clear the build command, pass --build ''")
 }

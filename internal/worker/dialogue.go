@@ -178,7 +178,7 @@ func (d *dialogue) readEvent(r *bufio.Reader, loaded bool) (Event, error) {
 // in which works were sent, unless those run side by side: anything else is garbage.
 func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 	if loaded == (kind == frameReady) {
-		return nil, errors.New("internal error: the worker sent a frame out of order")
+		return nil, errors.New("internal error: the worker sent a message out of order")
 	}
 	switch kind {
 	case frameReady:
@@ -214,7 +214,7 @@ func (d *dialogue) begin(seq uint64) (sent, error) {
 	defer d.mu.Unlock()
 	i := d.place(seq)
 	if i < 0 || d.sent[i].begun || d.sent[i].recalled {
-		return sent{}, errors.New("internal error: the worker sent a start frame for an unexpected call")
+		return sent{}, errors.New("internal error: the worker reported the start of an unexpected call")
 	}
 	d.sent[i].begun = true
 	return d.sent[i], nil
@@ -251,7 +251,7 @@ func (d *dialogue) left(seq uint64) (Event, error) {
 	defer d.mu.Unlock()
 	i := d.place(seq)
 	if i < 0 || d.sent[i].begun {
-		return nil, errors.New("internal error: the worker sent an end frame for an unexpected call")
+		return nil, errors.New("internal error: the worker reported the end of an unexpected call")
 	}
 	first := d.remove(i)
 	if first.recalled {

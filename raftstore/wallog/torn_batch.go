@@ -40,12 +40,12 @@ func dropTorn(f types.WritableFile) error {
 	for at := end; ; at += int64(len(b)) {
 		n, err := f.ReadAt(b, at)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return fmt.Errorf("cannot read data after the last batch: %w", err)
+			return fmt.Errorf("cannot read the end of the Raft log file: %w", err)
 		}
 		if from, to := written(b[:n]); from < to {
 			torn = true
 			if _, err := f.WriteAt(none[from:to], at+int64(from)); err != nil {
-				return fmt.Errorf("cannot clear partially written batch: %w", err)
+				return fmt.Errorf("cannot erase an interrupted write from the Raft log: %w", err)
 			}
 		}
 		if err != nil {
@@ -79,7 +79,7 @@ func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
 	for head := make([]byte, frameHeader); ; {
 		if n, err := f.ReadAt(head, at); n < frameHeader {
 			if err != io.EOF {
-				return 0, fmt.Errorf("cannot read frame at %d: %w", at, err)
+				return 0, fmt.Errorf("cannot read the Raft log file at byte %d: %w", at, err)
 			}
 			break
 		}
@@ -100,7 +100,7 @@ func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
 	}
 	got := crc32.New(castagnoli)
 	if _, err := io.Copy(got, io.NewSectionReader(f, before, end-frameHeader-before)); err != nil {
-		return 0, fmt.Errorf("cannot read the last batch: %w", err)
+		return 0, fmt.Errorf("cannot read the last entries of the Raft log: %w", err)
 	}
 	if got.Sum32() != sum {
 		return before, nil

@@ -35,8 +35,8 @@ func (r *Reader) Index(ctx context.Context, group messages.GroupID, after *messa
 		select {
 		case <-time.After(behindPause):
 		case <-limit.C:
-			return 0, messages.Errorf(messages.Invalid, "", "", "the requested log index %d does not exist: the log of %s ends at index %d", after.Index, group.Name(), index).
-				WithHint("omit the request's position, or copy one from an earlier response of this network")
+			return 0, messages.Errorf(messages.Invalid, "", "", "the request's `after` field has index %d, but the log of %s ends at index %d", after.Index, group.Name(), index).
+				WithHint("omit `after`, or set it to the position from an earlier response")
 		case <-ctx.Done():
 			return 0, context.Cause(ctx)
 		}
@@ -50,8 +50,8 @@ func (r *Reader) isPlace(ctx context.Context, after *messages.Position) error {
 	}
 	there, err := r.HoldsCalls(ctx, messages.GroupID(after.Group))
 	if err == nil && !there {
-		err = messages.Errorf(messages.Invalid, "", "", "the requested log position refers to Raft group %d, which does not exist", after.Group).
-			WithHint("omit the request's position, or copy one from an earlier response of this network")
+		err = messages.Errorf(messages.Invalid, "", "", "the request's `after` field refers to partition %d, which does not exist", after.Group).
+			WithHint("omit `after`, or set it to the position from an earlier response")
 	}
 	return err
 }

@@ -70,7 +70,7 @@ func InArguments(m *messages.RunRequest) bool {
 // Forbid returns an error if a text names a stored blob. what describes the text.
 func Forbid(op, subject, what, text string) error {
 	_, err := convert(text, func(messages.Handle) (messages.Reference, error) {
-		return messages.Reference{}, messages.Errorf(messages.Invalid, op, subject, "%s cannot contain a stored blob (a file or large binary value)", what).
+		return messages.Reference{}, messages.Errorf(messages.Invalid, op, subject, "%s cannot contain an uploaded file or large binary value", what).
 			WithHint("pass files and large binary values as arguments of a call")
 	})
 	return err

@@ -29,6 +29,6 @@ func (g *Guard) joins(ctx context.Context, who *identity, run string) error {
 	if others, err := g.config.InRun(ctx, run, nil); err != nil || !others && !first.there {
 		return err
 	}
-	return messages.Errorf(messages.Denied, "add calls to", "run "+run, "the tracking ID belongs to another user's calls, and %s does not have permission to see them", who.Name).
-		WithHint("a run is a group of calls with the same tracking ID; omit the tracking ID to start a new run")
+	return messages.Errorf(messages.Denied, "add calls to", "run "+run, "this tracking ID is already used by another user's calls, which %s is not allowed to see", who.Name).
+		WithHint("omit the tracking ID to get a new one")
 }

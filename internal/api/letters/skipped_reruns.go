@@ -26,8 +26,8 @@ func (s *Service) withoutSkipping(ctx context.Context, op string, group messages
 		reads.Go(func() error {
 			skipped, err := s.firstSkipped(readCtx, id, index)
 			if text := messages.CallIDFrom(id).String(); skipped != "" {
-				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "cannot retry this workflow from the start: part %s was skipped on purpose in an earlier rerun, and a retry would run it", skipped).
-					WithHint("flowcli workflow rerun %s", text)).Reply
+				replies[i] = messages.Refused(messages.Errorf(messages.Conflict, op, "dead letter "+text, "retrying would run the whole workflow, including part %s, which a user chose to skip earlier", skipped).
+					WithHint("use this command instead: flowcli workflow rerun %s", text)).Reply
 			}
 			return err
 		})

@@ -30,7 +30,7 @@ func (o *Service) Evaluator(ctx context.Context) (messages.GroupID, error) {
 		return 0, rpc.Annotate(ctx, err, "create", "the expression evaluator")
 	}
 	if sent == nil || !o.acks.wait(ctx, position, []*messages.Deliveries{sent}) { // another request may have created it a moment ago
-		return 0, messages.Errorf(messages.Unavailable, "create", "the expression evaluator", "the network is not ready to evaluate workflow expressions yet").WithHint("retry with the same idempotency key")
+		return 0, messages.Errorf(messages.Unavailable, "create", "the expression evaluator", "the built-in function that runs a workflow's expressions is still being set up").WithHint("retry with the same idempotency key")
 	}
 	o.evaluator.Store(sent.To)
 	return messages.GroupID(sent.To), nil

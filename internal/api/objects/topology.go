@@ -31,7 +31,7 @@ const (
 // Topology selects sockets from the model and queries their backlog. It reads from any replica, so
 // that a view polled every second puts no load on the leaders.
 func (o *Service) Topology(ctx context.Context, request *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error) {
-	const op, subject = "view", "the flow"
+	const op, subject = "view", "the data flow graph"
 	m := request.Msg
 	rows, err := rpc.Rows(op, subject, m.Rows, maxFlowRows, maxFlowRows)
 	if err != nil {

@@ -49,7 +49,7 @@ func (o *Service) update(ctx context.Context, op string, m *messages.UpdateReque
 			WithHint(`example field names: "enabled", "processor.concurrency"`)
 	}
 	if slices.Contains(m.Fields, resolvedCommit) {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "%s cannot be set: the field is read-only", resolvedCommit).WithHint("to choose a commit, set processor.commit")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%s cannot be set: the field is read-only", resolvedCommit).WithHint("to choose which git commit is deployed, set processor.commit")
 	}
 	if err := checkSchedule(op, subject, m.Object); err != nil {
 		return nil, err

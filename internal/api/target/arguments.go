@@ -86,7 +86,7 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 			WithHint("send all arguments as data, or all as positional and named")
 	}
 	if m.ToGate && (m.Delay != 0 || m.NotBefore != 0) {
-		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a delay cannot be used when sending a call's arguments one at a time")
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a request that supplies just one of a call's arguments cannot have a delay; remove the delay, or send all arguments in an ordinary call")
 	}
 	if err := t.checkAccepts(op, m.Delay, m.NotBefore); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 		return nil, err
 	}
 	if m.ToGate && len(m.Tags) > 0 {
-		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "tags cannot be used when sending a call's arguments one at a time")
+		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a request that supplies just one of a call's arguments cannot have tags; remove the tags, or send all arguments in an ordinary call")
 	}
 	tags, err := t.tags(op, m.Tags)
 	if err != nil {
@@ -129,8 +129,8 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 // gate waits for, its partition knows.
 func oneForGate(op string, t *Socket, args *messages.Arguments) error {
 	if len(args.Positional) != 0 || len(args.Named) != 1 {
-		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "when a call's arguments are sent separately, each request must contain exactly one named argument").
-			WithHint("send one request for each argument, or make an ordinary call with all of them")
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "a request with to_gate set must contain exactly one named argument, and no positional arguments").
+			WithHint("send one request for each argument, or omit to_gate to send all arguments at once")
 	}
 	if size := args.Inline(); size > messages.MaxValue {
 		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the argument is too large: %d bytes (limit %d)", size, messages.MaxValue)

@@ -47,9 +47,9 @@ func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *
 			from = n
 		}
 	}
-	return messages.Errorf(messages.Conflict, op, subject, "the previous run started at part %s and skipped part %s, whose result is now needed",
+	return messages.Errorf(messages.Conflict, op, subject, "a required result is missing: the workflow was last run from part %s, which skipped part %s",
 		tree.PathOf(parts, began), tree.PathOf(parts, unasked[0])).
-		WithHint("choose a starting part: --from %s runs that part and everything after it, and --from root runs the whole workflow", tree.PathOf(parts, from))
+		WithHint("use --from %s to run that part and everything after it, or --from root to run the whole workflow", tree.PathOf(parts, from))
 }
 
 func (w *Workflows) reader(ctx context.Context) func(messages.CallID) (*messages.Call, error) {

@@ -142,6 +142,6 @@ func (b *workspace) requireBlobs(listed []messages.Reference) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return messages.Errorf(messages.NotFound, "read backup", "", "the file %s is missing or damaged (blobs affected: %d)", blobdir.Path(b.blobs.backupDir, missing[0].Hash), len(missing)).
-		WithHint("keep the backup file in the same directory as its blobs folder. If a file in that folder is damaged, delete the file and back up to the directory again. To restore without the affected blobs, use --allow-lost-blobs")
+	return messages.Errorf(messages.NotFound, "read backup", "", "the file %s is missing or damaged (stored files and binary values affected: %d)", blobdir.Path(b.blobs.backupDir, missing[0].Hash), len(missing)).
+		WithHint("check that the blobs folder is next to the backup file. To replace a damaged file in that folder, delete the damaged file and back up to the same directory again. To restore without the affected data, use --allow-lost-blobs")
 }

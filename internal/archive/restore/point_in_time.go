@@ -31,7 +31,7 @@ func (b *workspace) applyLog(log io.Reader, at time.Time, keep func(keys string)
 		}
 		b.known = max(b.known, h.Began)
 		if h.Network != b.header.Network || h.Groups != b.header.Groups || len(h.After) == 0 {
-			return false, fmt.Errorf("cannot read backup log: a segment belongs to a different backup: %w", archive.ErrDamaged)
+			return false, fmt.Errorf("cannot read backup log: part of the log file belongs to a different backup: %w", archive.ErrDamaged)
 		}
 		piece.OnBlob = b.blobs.receive
 		for {

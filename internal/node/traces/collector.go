@@ -96,7 +96,7 @@ func (c *collector) RoundTrip(request *http.Request) (*http.Response, error) {
 	c.status = response.Status
 	if response.StatusCode/100 == 2 {
 		if strings.HasPrefix(response.Header.Get("Content-Type"), "text/html") && len(body) > 0 {
-			return nil, errors.New("the response is a web page, not the response of an OpenTelemetry collector")
+			return nil, errors.New("the trace export URL returned a web page; check that the URL points to an OpenTelemetry collector")
 		}
 		var result collectorpb.ExportTraceServiceResponse
 		_ = proto.Unmarshal(body, &result) // A response in another format rejects nothing.

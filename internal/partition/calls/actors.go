@@ -182,7 +182,7 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 		return addAttribute(ctx, id, subject, c)
 	}
 	if c.ExpectTag != nil && *c.ExpectTag != actor.Load(ctx.Tx, id).Tag {
-		return nil, messages.Errorf(messages.Conflict, op, subject, "the actor's state has changed since it was read")
+		return nil, messages.Errorf(messages.Conflict, op, subject, "the actor's state has changed since it was read; read it again and retry")
 	}
 	if !c.Replace {
 		deleteActor(ctx, id, 0)

@@ -93,9 +93,9 @@ func ReadID(ctx *apply.Context, b []byte, count int) (messages.CallID, *messages
 	case id.IsZero():
 		return id, messages.Errorf(messages.Invalid, OpRun, fmt.Sprintf("%x", b), "not a valid call ID")
 	case id.Partition() != ctx.Group:
-		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "the ID belongs to partition %d, not to partition %d", id.Partition(), ctx.Group)
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "internal error: the call belongs to partition %d, but was sent to partition %d", id.Partition(), ctx.Group)
 	case id.Index()+count > 1<<16:
-		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "invalid first ID for the batch: it leaves no room for %d consecutive IDs", count)
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "internal error: cannot assign IDs to the %d calls of the batch", count)
 	}
 	return id, nil
 }
@@ -105,7 +105,7 @@ func openSocket(ctx *apply.Context, id messages.CallID, socketID string, calls .
 	k, ok := ctx.Socket(socketID)
 	switch {
 	case !ok || k.Stage == socket.Removed:
-		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+socketID, "socket not found in partition %d; the function may have been deleted", ctx.Group)
+		return nil, messages.Errorf(messages.NotFound, OpRun, "socket "+socketID, "socket not found; check that the function is still deployed (searched partition %d)", ctx.Group)
 	case k.Stage == socket.Queue:
 		return nil, messages.Errorf(messages.Invalid, OpRun, "queue "+k.Config.Name, "the name refers to a queue, which cannot be called like a function").WithHint("publish to the queue instead")
 	case k.Stage != socket.Open:

@@ -62,22 +62,22 @@ func State(k *socket.Socket, state *messages.ScheduleState) *messages.ScheduleSt
 func Fire(ctx *apply.Context, c *messages.FireSchedule) (*messages.Reply, *messages.Error) {
 	k, ok := ctx.Socket(c.Socket)
 	if !ok || k.Stage != socket.Open {
-		return nil, messages.Errorf(messages.NotFound, opTick, "socket "+c.Socket, "the socket does not exist or is being deleted")
+		return nil, messages.Errorf(messages.NotFound, opTick, "socket "+c.Socket, "cannot start the scheduled call: the socket does not exist or is being deleted")
 	}
 	subject := "schedule of socket " + k.Config.Name
 	state, size := schedule.Load(ctx.Tx, k.Number), call.Size(c.Arguments)
 	leap := schedule.LeapOver(state, c.Nominal)
 	switch {
 	case !schedule.Runs(k.Config.Schedule):
-		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule is not running")
+		return nil, messages.Errorf(messages.Conflict, opTick, subject, "no call was started, because the schedule is paused or disabled")
 	case c.Since != state.Since:
 		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule has changed")
 	case c.Begins > 0 && ctx.Partition.Level >= messages.LevelRewound:
 		return begin(ctx, k, state, c.Begins), nil
 	case (c.Nominal <= state.Since || c.Nominal <= state.Last && leap == nil) && !(c.Nominal == state.Last && plant.On(plant.TickTwice)):
-		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule already fired at %s, so the trigger for %s is outdated", apply.TimeText(max(state.Last, state.Since)), apply.TimeText(c.Nominal))
+		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule has already advanced to %s, so no new call is started for %s", apply.TimeText(max(state.Last, state.Since)), apply.TimeText(c.Nominal))
 	case c.Nominal > ctx.Now:
-		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the call scheduled for %s is not due yet", apply.TimeText(c.Nominal))
+		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the schedule fired too early: the call for %s is not due yet", apply.TimeText(c.Nominal))
 	case size > messages.MaxInline:
 		return nil, messages.Errorf(messages.Invalid, opTick, subject, "the arguments are too large: %d bytes (limit %d)", size, messages.MaxInline)
 	}

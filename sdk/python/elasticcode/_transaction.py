@@ -135,9 +135,9 @@ class Transaction:
         members = self.actor_changes(state)
         if readonly and (members or self.requests):
             what = "submitted a call" if self.requests else "set a reminder" if self.reminders else "changed the actor's state"
-            raise Rejected(f"the method is @readonly, but it {what}", "read_only")
+            raise Rejected(f"the method is @readonly, but it {what}; remove @readonly to allow this", "read_only")
         if len(self.requests) > MAX_REQUESTS:
-            raise Rejected(f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); submit the calls together with one map(…), or make the method @durable")
+            raise Rejected(f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable")
         if self.requests:
             if (size := sum(map(Request.size, self.requests))) > MAX_VALUE:
                 raise Rejected(f"the arguments of the submitted calls are too large: {size} bytes of JSON (limit {MAX_VALUE})")
@@ -154,7 +154,7 @@ class Activation:
         self.instance = transaction.actor()
         transaction.constructing = False
         if not hasattr(self.instance, "__dict__"):
-            raise Rejected("an actor cannot use __slots__, because its state is in its __dict__")
+            raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
         self._encode = encode
         defaults = self._public()
         self._names = defaults.keys()

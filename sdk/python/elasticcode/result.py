@@ -194,7 +194,7 @@ class Result(Generic[R]):
                     if moving:
                         moving.draw()
                 if not self._is_settled() and (time.monotonic() >= until or not self._id):
-                    raise Timeout(f"call {self._id or 'that is being sent'} has not completed after {timeout:g} s and was not cancelled{self._why(seen)}")
+                    raise Timeout(f"call {self._id or 'that is being sent'} has not completed after {timeout:g} s{self._why(seen)}; this timeout does not cancel the call")
 
     def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:
         """Waits through the I/O thread, which fetches the outcomes of the whole batch."""
@@ -368,7 +368,7 @@ class Result(Generic[R]):
         until, pause = None if timeout is None else time.monotonic() + _time.seconds(timeout), 0.01
         while event not in self.awaits:
             if until is not None and time.monotonic() >= until:
-                raise Timeout(f"workflow {self.id} has not reached the event {event} within the timeout of wait_for(); the workflow is still running")
+                raise Timeout(f"wait_for() timed out: workflow {self.id} is still running, and is not waiting for the event {event} yet")
             try:
                 if self._local() and not self.done():  # waiting for the end would let the event time out
                     self._ask(_client.NEXT_TIMER, {"id": self.id})
@@ -388,7 +388,7 @@ class Result(Generic[R]):
         until it is. If several parts of the workflow are waiting for the event, `path` selects one.
         """
         if not isinstance(event, str):
-            raise Refused(f"pass the event name first, then the value: answer(NAME, {event!r}); to list the event names, print result.awaits")
+            raise Refused(f"the first argument of answer() must be the event's name, as in answer(NAME, {event!r}); to list the event names, print result.awaits")
         with _values.uploaded(value, self._group.network or _client.current()) as data:
             self._answer(event, path, data=data)
 
@@ -500,7 +500,7 @@ def _find(network: _client.Network, key: str, socket: Any) -> str:
 def _path(path: object) -> str:
     """Validates a path. It must be a string, since 0.1 and 0.10 are different parts."""
     if path is not None and not isinstance(path, str):
-        raise Refused(f'path must be a string such as "0" or "0.17", not {path!r}')
+        raise Refused(f'path (the position of a workflow step) must be a string such as "0" or "0.17", not {path!r}')
     return path or ""
 
 
