@@ -46,7 +46,7 @@ func (c *Client) BackupWithout(ctx context.Context, after []*messages.Position, 
 			if broken = restored(err); errors.Is(broken, messages.NotFound) || errors.Is(broken, messages.Gone) {
 				return struct{}{}, nil // another node would fail in the same way
 			}
-			broken = messages.Errorf(messages.Unavailable, "back up network", "", "backup was interrupted by the node that was sending it: %v", restored(err)).
+			broken = messages.Errorf(messages.Unavailable, "back up network", "", "the download from the node was interrupted: %v", restored(err)).
 				WithHint("retry the backup on any node")
 			return struct{}{}, nil
 		}

@@ -27,7 +27,7 @@ func (c *Client) Resolve(ctx context.Context, id string) (string, error) {
 	found, err := Ask(ctx, c, messagesconnect.TasksClient.Resolve, &messages.ResolveRequest{Id: id})
 	switch {
 	case errors.Is(err, messages.Invalid), connect.CodeOf(err) == connect.CodeUnimplemented: // the ID is valid, so the method is missing
-		return "", messages.Errorf(messages.Conflict, op, id, "this node's version is too old to support short IDs (they need feature level %d)", messages.LevelResolve).
+		return "", messages.Errorf(messages.Conflict, op, id, "this node runs an old version (before feature level %d) that does not support short IDs", messages.LevelResolve).
 			WithHint("use the full ID, which -o wide shows, or upgrade the nodes")
 	case err != nil:
 		return "", err

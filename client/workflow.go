@@ -22,7 +22,7 @@ import (
 func Workflow(root *tree.Part, given ...any) (*messages.RunRequest, error) {
 	const op = "run workflow"
 	if root == nil {
-		return nil, messages.Errorf(messages.Invalid, op, "", "workflow definition is nil")
+		return nil, messages.Errorf(messages.Invalid, op, "", "the first argument of client.Workflow, the workflow definition, is nil")
 	}
 	if len(given) > 1 {
 		return nil, messages.Errorf(messages.Invalid, op, root.Name, "a workflow takes one input value, got %d", len(given)).WithHint("pass the values as a list")

@@ -17,7 +17,7 @@ func (r *Router) replica(group messages.GroupID) (Group, error) {
 	if g, ok := r.config.Local.Group(group); ok {
 		return g, nil
 	}
-	return nil, messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node cannot serve the request: it has no replica of %s", group.Name())
+	return nil, messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node has no replica of the requested data (%s); try another node", group.Name())
 }
 
 // led gives a group's replica if it leads, as far as it knows.
@@ -30,7 +30,7 @@ func (r *Router) led(group messages.GroupID) (Group, error) {
 	if leader == r.config.Self {
 		return g, nil
 	}
-	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node cannot serve the request: it is not the leader of %s", group.Name())
+	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node is not the leader for the requested data (%s); try again", group.Name())
 	not.Leader = leader
 	return nil, not
 }
@@ -73,7 +73,7 @@ func (r *Router) queryHere(ctx context.Context, limit time.Duration, q *messages
 		wait, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		if err := g.WaitApplied(wait, q.GetIndex()); err != nil {
-			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "node %s has not caught up with recent changes (log entry %d): %v", r.config.Self, q.GetIndex(), err)
+			return nil, messages.Errorf(messages.Unavailable, "query", group.Name(), "node %s has not caught up with recent changes (Raft log entry %d): %v; try again shortly", r.config.Self, q.GetIndex(), err)
 		}
 	}
 	return r.config.Query(ctx, q)

@@ -22,7 +22,7 @@ const LostStateText = "replica has lost state"
 // ErrLostState says that a replica's disk holds less than the replica has
 // promised to others. It must not start under its old id, for it would vote and
 // count as if it still held what it lost: it rejoins under a new incarnation.
-var ErrLostState = errors.New(LostStateText + ": data that this node had saved is missing from its disk, so the node must rejoin as a new member")
+var ErrLostState = errors.New(LostStateText + ": saved data is missing from this node's disk, so the node must rejoin the cluster as a new member")
 
 // Machine is a replicated state machine.
 type Machine interface {

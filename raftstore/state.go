@@ -168,7 +168,7 @@ func (s *state) write(p *page, own []kv.Write) {
 	all := append(make([]kv.Write, 0, len(own)+p.order.Len()), own...)
 	batch := Batch{Writes: slices.AppendSeq(all, p.writes(s.prefix))}
 	if err := s.kv.Commit(batch); err != nil {
-		p.err = fmt.Errorf("cannot write the state of %s: %w", s.group.Name(), err)
+		p.err = fmt.Errorf("cannot write the data of %s to disk: %w", s.group.Name(), err)
 		s.fail(p.err)
 	}
 }

@@ -210,5 +210,5 @@ func part(reply *messages.Reply, i, n int) *messages.Reply {
 	if all := reply.GetReplies().GetReplies(); i < len(all) {
 		return all[i]
 	}
-	return &messages.Reply{Error: messages.InfoOf(messages.Errorf(messages.Unavailable, "complete", "", "internal error: only %d of %d call results were confirmed as saved", len(reply.GetReplies().GetReplies()), n))}
+	return &messages.Reply{Error: messages.InfoOf(messages.Errorf(messages.Unavailable, "complete", "", "internal error: saving was confirmed for only %d of %d results", len(reply.GetReplies().GetReplies()), n))}
 }

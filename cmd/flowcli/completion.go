@@ -31,7 +31,7 @@ names when you press Tab.`,
 		newScript(c, "fish", fishScript, "flowcli completion fish | source", "~/.config/fish/config.fish"),
 	)
 	verb.AddCommand(&cobra.Command{
-		Use: "powershell", Short: "Not supported", Hidden: true, DisableFlagParsing: true,
+		Use: "powershell", Short: "PowerShell completion is not supported", Hidden: true, DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "completion is not available for PowerShell").
 				WithHint("supported shells are bash, zsh and fish")

@@ -20,7 +20,7 @@ func newDoctor(c *cli) *cobra.Command {
 	var bundle string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Diagnose problems with the network and suggest fixes",
+		Short: "Diagnose problems with the network (cluster) and suggest fixes",
 		Long: `Diagnose problems with the network and this machine, and suggest fixes.
 
 The checks cover nodes, quorums, versions, clocks, disks, memory, backups, processors,

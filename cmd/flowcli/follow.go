@@ -172,7 +172,7 @@ func (c *cli) endedRun(ctx context.Context, net *client.Client, call *messages.C
 	}
 	switch {
 	case whole.open != nil:
-		return messages.Errorf(messages.Deadline, "wait for run", whole.tracking, "call %s of socket %s has not completed", whole.open.Id, whole.open.Socket).
+		return messages.Errorf(messages.Deadline, "wait for run", whole.tracking, "timed out: call %s of function %s has not completed", whole.open.Id, whole.open.Socket).
 			WithHint("the run continues; to check on it, run: flowcli ls calls -t %s", whole.tracking)
 	case whole.missed > 0:
 		return runFailed{whole}

@@ -89,7 +89,7 @@ func things() []thing {
 				field{path: "network.requested_partitions", long: "partitions", form: asWhole, usage: "increase the number of partitions (shards) to this total, up to 64; partitions cannot be removed, and existing processors are not moved"},
 				field{path: "network.access", long: "access", form: asChoice, choices: []string{"open", "closed"}, usage: "access mode: open (anyone can do anything) or closed (authentication and permissions apply)"},
 				field{path: "network.apart", long: "isolated", form: asBoolean, usage: "automatically isolate code that non-admin users deploy, so that it cannot read the node's files"},
-				field{path: "network.apart", long: "apart", form: asBoolean, usage: "same as --isolated"}),
+				field{path: "network.apart", long: "apart", form: asBoolean, usage: "alias for --isolated"}),
 			notAdded:   "a network is created when its first node starts",
 			notDeleted: "to shut down a network, stop all of its nodes",
 		},

@@ -67,7 +67,7 @@ flowcli listen -n proc1 -c output -a my.module.MyClass.process`,
 				WithHint("omit --count to listen indefinitely")
 		}
 		if cmd.Flag("adaptor").Changed && *path == "" {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--adaptor", "the function name is empty").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--adaptor", "expected the name of a function to call for each message, but the value is empty").
 				WithHint("use --adaptor my.module.Class.method, or omit the flag to print messages")
 		}
 		request := &messages.ListenRequest{Name: *name, Tracking: *tracking}

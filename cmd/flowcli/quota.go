@@ -13,8 +13,8 @@ import (
 
 var quotaFields = []field{
 	{path: "quota.processors", long: "processors", form: asWords, required: true, usage: "comma-separated names of the processors that share the quota, where * matches any text"},
-	{path: "quota.cpus", long: "cpus", form: asDecimal, usage: "total number of CPUs that the processors can request; each processor counts as its --concurrency times its --call-cpus; 0 means no limit"},
-	{path: "quota.resources", long: "resource", form: asResources, usage: "comma-separated limits on named resources, such as gpu=2, or gpu=0 to forbid GPUs; can be repeated; replaces all previous resource limits, and '' clears them"},
+	{path: "quota.cpus", long: "cpus", form: asDecimal, usage: "total number of CPUs that the quota's processors (deployed modules) can request; 0 means no limit. Each one requests --concurrency multiplied by --call-cpus"},
+	{path: "quota.resources", long: "resource", form: asResources, usage: "comma-separated limits on named resources, such as gpu=2 (gpu=0 forbids GPUs); can be repeated. Replaces the quota's existing resource limits. Pass '' to remove them all"},
 }
 
 var quotaColumns = standard(

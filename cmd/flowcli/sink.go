@@ -15,8 +15,8 @@ var sinkFields = []field{
 	{path: "sink.to", long: "to", short: "t", required: true, usage: "destination, without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX, s3://KEY@HOST/BUCKET, https://HOST/PATH or socket:NAME"},
 	{path: "sink.sockets", long: "sockets", short: "s", form: asWords, usage: "export the completed calls of these comma-separated sockets; in a socket name, * matches any text (default all)"},
 	{path: "sink.states", long: "state", form: asWords, usage: "export only the calls that complete in these comma-separated states: finished, failed, cancelled, expired (default all)"},
-	{path: "sink.secret", long: "secret", usage: `name of the secret that contains the destination's password; for an HTTP destination, the secret is the key that signs requests (see "flowcli add secret")`},
-	{path: "sink.with_blobs", long: "with-blobs", form: asSwitch, usage: "also copy the blobs of exported calls; only for directory and S3 destinations"},
+	{path: "sink.secret", long: "secret", usage: `name of the secret that contains the destination's password, or the key for signing HTTP requests (see "flowcli add secret")`},
+	{path: "sink.with_blobs", long: "with-blobs", form: asSwitch, usage: "also export the blobs (files and other binary data) in arguments and results; only for directory and S3 destinations"},
 	{path: "sink.description", long: "description", short: "d", usage: "free-form description"},
 }
 
@@ -41,7 +41,7 @@ func sinkSockets(o *messages.Object) string {
 func newExplainSink(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sink [NAME]",
-		Short: "Explain why calls are waiting to be exported to a sink",
+		Short: "Explain why completed calls have not been exported yet",
 		Long: `Show how many completed calls of each socket are waiting to be exported to a sink, and
 for how long. If the sink is not accepting them, the output also shows why.`,
 		Example:           "flowcli explain sink people",

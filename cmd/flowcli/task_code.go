@@ -72,7 +72,7 @@ flowcli task code proc1.do_this --remove`,
 		case given == 0 && !*mixin:
 			return c.showCode(cmd, name)
 		case given != 1 || code == "" && !*remove:
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "specify exactly one of --file (a non-empty source file), --data (non-empty source code) and --remove").
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "specify exactly one of --file, --data or --remove; the source code in --file or --data must not be empty").
 				WithHint("see %s --help", cmd.CommandPath())
 		}
 		net, err := c.connect()

@@ -32,7 +32,7 @@ var placeholder = func() string {
 }()
 
 // errNotPlain leaves unusual input to protojson, which reports the precise error.
-var errNotPlain = errors.New("the string is too long for the fast JSON decoder")
+var errNotPlain = errors.New("internal error: cannot decode a long JSON string")
 
 // unmarshalJSON is protojson.Unmarshal.
 func unmarshalJSON(text []byte, into proto.Message) error {

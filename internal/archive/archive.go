@@ -56,7 +56,7 @@ func (h Header) check() error {
 	case h.Network == "" || h.Groups < 1 || h.Groups > maxGroups || len(h.After) != 0 && len(h.After) != h.Groups || len(h.Whole) != 0 && len(h.Whole) != h.Groups:
 		return fmt.Errorf("the first line is not a valid backup header: %w", ErrDamaged)
 	case h.Level > messages.FeatureLevel:
-		return messages.Errorf(messages.Denied, "read backup", "", "the backup is too new: it is at feature level %d, but this program (version %s) supports levels up to %d", h.Level, messages.Version, messages.FeatureLevel).
+		return messages.Errorf(messages.Denied, "read backup", "", "the backup is too new: it uses data format %d, but this program (version %s) reads only formats up to %d", h.Level, messages.Version, messages.FeatureLevel).
 			WithHint("use version %s, which wrote the backup, or a later one", h.Version)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 func KnowsLostAfter(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelExpiry {
 		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --lost-after needs level %d", level, messages.LevelExpiry).
-			WithHint("flowcli upgrade check lists the nodes that are older")
+			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
 }
@@ -23,7 +23,7 @@ func (c *change) checkLostAfter(op string, o *messages.Object) *messages.Error {
 	if ms == 0 || FeatureLevel(c) < messages.LevelExpiry || ms >= messages.MinLostAfter.Milliseconds() && ms <= messages.MaxLostAfter.Milliseconds() {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, op, o.Name, "invalid lost-after %v: must be from 10s to 1h, or 0 for the default timeout",
+	return messages.Errorf(messages.Invalid, op, o.Name, "invalid --lost-after %v: must be from 10s to 1h, or 0 for the default timeout",
 		time.Duration(min(max(ms, -maxMillis), maxMillis))*time.Millisecond)
 }
 

@@ -33,7 +33,7 @@ func (machine Machine) Apply(tx kv.Tx, index uint64, now int64, command messages
 	refusal, known := c.apply(m)
 	switch {
 	case !known && command.Type <= lastPartitionCommand:
-		return messages.Refused(messages.Errorf(messages.Invalid, "apply command", "", "internal error: %T is a command for partitions, but was sent to the metadata Raft group", m)), nil
+		return messages.Refused(messages.Errorf(messages.Invalid, "apply command", "", "internal error: the command %T was sent to the wrong Raft group", m)), nil
 	case !known:
 		return messages.Result{}, fmt.Errorf("internal error: unknown metadata command %T", m)
 	case refusal != nil:
@@ -86,7 +86,7 @@ func (c *change) apply(m proto.Message) (refusal *messages.Error, known bool) {
 		return nil, false
 	}
 	if _, _, ok := Network(c); !ok {
-		return messages.Errorf(messages.Unavailable, "change the configuration", "", "the network has not been created yet").WithHint("try again in a moment"), true
+		return messages.Errorf(messages.Unavailable, "change the configuration", "", "the cluster is still starting for the first time").WithHint("try again in a moment"), true
 	}
 	if refusal := c.checkAdminRemains(m); refusal != nil {
 		return refusal, true

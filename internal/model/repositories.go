@@ -27,7 +27,7 @@ func Repositories(view kv.View) []*messages.Repository {
 func (c *change) checkRepositories(list []*messages.Repository) *messages.Error {
 	const op = "add repository"
 	if len(list) > maxRepositories {
-		return messages.Errorf(messages.Exhausted, op, "", "too many repository patterns: %d (limit %d)", len(list), maxRepositories)
+		return messages.Errorf(messages.Exhausted, op, "", "the list of allowed git repositories has too many entries: %d (limit %d)", len(list), maxRepositories)
 	}
 	for _, r := range list {
 		if refusal := CheckRepository(r); refusal != nil {

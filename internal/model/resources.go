@@ -13,7 +13,7 @@ import (
 func KnowsResources(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelResources {
 		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --resource needs level %d", level, messages.LevelResources).
-			WithHint("flowcli upgrade check lists the nodes that are older")
+			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil
 }

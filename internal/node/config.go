@@ -149,7 +149,7 @@ func (c Config) validate() error {
 	case c.LogStore != "bolt" && c.LogStore != "wal":
 		return fmt.Errorf("--log-store %s: must be bolt or wal", c.LogStore)
 	case c.Grace < 0 || c.Grace > maxGrace:
-		return fmt.Errorf("--stop-grace %v: must be between 0s and %v; 0s selects the default of 5 seconds, or 25 seconds on a worker node", c.Grace, maxGrace)
+		return fmt.Errorf("--stop-grace %v: must be between 0s and %v (0s selects the default)", c.Grace, maxGrace)
 	case c.Partitions < 0 || c.Partitions > messages.MaxPartitions:
 		return fmt.Errorf("--partitions %d: must be 1 to %d", c.Partitions, messages.MaxPartitions)
 	case c.Snapshot < 0:
@@ -180,7 +180,7 @@ func (c Config) validate() error {
 			continue
 		}
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-			return fmt.Errorf("--join %s: must be the host:port of a node's gossip address (its base port + 2)", address)
+			return fmt.Errorf("--join %s: must be the host:port of an existing node, where port is that node's --port plus 2", address)
 		}
 	}
 	if err := c.validateProfiles(); err != nil {

@@ -19,7 +19,7 @@ func (c Config) featureLevel() (uint32, error) {
 	}
 	level, err := strconv.ParseUint(c.FeatureLevel, 10, 32)
 	if err != nil || level > messages.FeatureLevel {
-		return 0, fmt.Errorf("--feature-level %s: this build supports levels 0 to %d", c.FeatureLevel, messages.FeatureLevel)
+		return 0, fmt.Errorf("--feature-level %s: must be 0 to %d in this version of flow-node", c.FeatureLevel, messages.FeatureLevel)
 	}
 	return uint32(level), nil
 }

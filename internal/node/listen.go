@@ -18,7 +18,7 @@ const pollLimit = 10 * time.Second
 func (n *Node) poll(ctx context.Context, q *messages.PollRequest) (*messages.PollResponse, error) {
 	rep := n.replicas.get(messages.GroupID(q.GetGroup()))
 	if rep == nil || rep.partition == nil {
-		return nil, messages.Errorf(messages.NotLeader, "listen to partition", fmt.Sprint(q.GetGroup()), "this node does not store that partition (shard); try another node")
+		return nil, messages.Errorf(messages.NotLeader, "listen to partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested events; try another node")
 	}
 	over := time.NewTimer(pollLimit)
 	defer over.Stop()

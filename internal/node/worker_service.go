@@ -210,7 +210,7 @@ func (s *workerService) Read(group messages.GroupID, f func(view kv.View, applie
 	if r := s.replicas.get(group); r != nil {
 		return r.View(f)
 	}
-	return messages.Errorf(messages.Unavailable, "read", group.Name(), "server %s has no replica of the requested data", s.name())
+	return messages.Errorf(messages.Unavailable, "read", group.Name(), "server %s does not store the requested data; try again", s.name())
 }
 
 func (s *workerService) Resolve(ctx context.Context, group messages.GroupID, c *messages.Complete, processor, commit string) error {

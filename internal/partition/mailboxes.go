@@ -44,7 +44,7 @@ func Mailboxes(view kv.View, q *messages.ListMailboxesRequest) (*messages.ListMa
 	const op = "list mailboxes"
 	k, ok := socket.Load(view, q.Socket, nil)
 	if !ok {
-		return nil, messages.Errorf(messages.NotFound, op, "socket "+q.Socket, "the socket is not ready: it is still being set up; try again in a moment")
+		return nil, messages.Errorf(messages.NotFound, op, "socket "+q.Socket, "the function is still being set up; try again in a moment")
 	}
 	page, scope := &messages.ListMailboxesResponse{}, calls.ScopeOf(k)
 	if q.Key != nil {

@@ -85,7 +85,7 @@ func (t *redisKeys) Write(ctx context.Context, calls []*messages.Call) error {
 		}
 		if large(from) && ctx.Err() == nil {
 			if limit := t.reconnect(ctx); limit > 0 && len(values[from]) > limit {
-				return &Refusal{from, fmt.Errorf("the call is too large for Redis: %d bytes (proto-max-bulk-len is %d)", len(values[from]), limit)}
+				return &Refusal{from, fmt.Errorf("the exported call is too large for Redis: %d bytes (the Redis setting proto-max-bulk-len is %d)", len(values[from]), limit)}
 			}
 		}
 		return &PartialWrite{from + stored, cmp.Or(context.Cause(ctx), err)}

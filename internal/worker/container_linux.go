@@ -232,7 +232,7 @@ func readTrusted(file string) ([]byte, error) {
 		return nil, err
 	}
 	if owner := info.Sys().(*syscall.Stat_t); !info.Mode().IsRegular() || int(owner.Uid) != os.Geteuid() {
-		return nil, fmt.Errorf("%s is not a regular file owned by the node's user: %w", file, os.ErrNotExist)
+		return nil, fmt.Errorf("%s must be a regular file, owned by the user that runs flow-node: %w", file, os.ErrNotExist)
 	}
 	return io.ReadAll(f)
 }

@@ -120,7 +120,7 @@ func (s *Service) await(ctx context.Context, item *messages.WaitItem) (ended []*
 		return []*messages.CallInfo{info}, call.Weight(), nil
 	}
 	if item.Count > messages.MaxBatch || id.Index()+int(item.Count) > 1<<16 {
-		return nil, 0, messages.Errorf(messages.Invalid, op, "batch "+item.Id, "too many calls requested from the batch: %d (limit %d)", item.Count, messages.MaxBatch)
+		return nil, 0, messages.Errorf(messages.Invalid, op, "batch "+item.Id, "too many results requested at once: %d (limit %d)", item.Count, messages.MaxBatch)
 	}
 	known := item.Known[:min(len(item.Known), messages.MaxBatch/8)]
 	some, err := s.cluster.AwaitSome(ctx, &messages.AwaitSomeRequest{First: id.Bytes(), Count: item.Count, Known: known})

@@ -153,7 +153,7 @@ func (f function) multipart(body io.Reader, boundary string) (*messages.Argument
 		_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
 		switch parts++; {
 		case parts > spread.MaxArguments || len(name)+len(disposition["filename"]) > sniffSize:
-			return fmt.Errorf("the form has more than %d parts, or a name is too long (limit %d bytes for field name plus file name)", spread.MaxArguments, sniffSize)
+			return fmt.Errorf("the uploaded form exceeds a limit: it can have at most %d fields and files, and a field's name plus its file name can be at most %d bytes", spread.MaxArguments, sniffSize)
 		case name == "":
 			return nil
 		case part.FileName() != "":
@@ -174,7 +174,7 @@ func (f function) multipart(body io.Reader, boundary string) (*messages.Argument
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if slices.ContainsFunc(fields[name], func(text string) bool { return text != "" }) {
-			return nil, fmt.Errorf("form field %.60q has both text and a file", name)
+			return nil, fmt.Errorf("form field %.60q has both text and a file; send only one of them", name)
 		}
 		value, err := filesValue(typesOf(f.parameter(name)), files[name])
 		if err != nil {
@@ -194,7 +194,7 @@ func filesValue(t types, files []formFile) ([]byte, error) {
 	byPath := map[string]json.RawMessage{}
 	for _, file := range files {
 		if t.has("directory") && (!fs.ValidPath(file.path) || strings.ContainsAny(file.path, "\\\x00") || byPath[file.path] != nil) {
-			return nil, fmt.Errorf("the file name %.100q is repeated, or is not a relative path", file.path)
+			return nil, fmt.Errorf("invalid file name %.100q: each uploaded file needs a unique relative path, such as data/a.csv", file.path)
 		}
 		list, byPath[file.path] = append(list, file.handle), file.handle
 	}

@@ -51,7 +51,7 @@ func CheckNotVariable(processor, endpoint string) error {
 	if variable == nil {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, "serve processor", processor, "use --env to set the variable %s; -e sets the endpoint (an HTTP path)", variable[1]).
+	return messages.Errorf(messages.Invalid, "serve processor", processor, "use --env to set the environment variable %s; -e is short for --endpoint", variable[1]).
 		WithHint("if the value is secret, store it with `flowcli add secret %s`, then pass --secret %[1]s", variable[1])
 }
 

@@ -39,7 +39,7 @@ func (g *Guard) sealSecret(ctx context.Context, op, name string, s *messages.Sec
 		return messages.Errorf(messages.Invalid, op, "secret "+name, "the secret contains a NUL byte, which environment variables cannot hold").WithHint("encode the value, for example with base64")
 	}
 	if g.config.Seal == nil {
-		return messages.Errorf(messages.Unavailable, op, "secret "+name, "this node does not support secrets")
+		return messages.Errorf(messages.Unavailable, op, "secret "+name, "internal error: this node does not support secrets")
 	}
 	var err error
 	s.Sealed, err = g.config.Seal(ctx, model.SecretPurpose(name), []byte(s.Value))

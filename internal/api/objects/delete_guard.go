@@ -70,8 +70,8 @@ func (o *Service) refuseStranding(ctx context.Context, op string, plug *messages
 	if err != nil || stranded == 0 {
 		return err
 	}
-	return messages.Errorf(messages.Conflict, op, subjectOf(plug.Kind, plug.Name), "cannot delete the plug: that would leave %s at socket %s waiting forever for an argument", rpc.Count(stranded, "message"), socket.Name).
-		WithHint("`flowcli ls gates` shows the missing arguments; --force turns the messages into dead letters (see `flowcli ls dead`)")
+	return messages.Errorf(messages.Conflict, op, subjectOf(plug.Kind, plug.Name), "without this connection, %s sent to function %s would wait forever for a missing argument", rpc.Count(stranded, "message"), socket.Name).
+		WithHint("`flowcli ls gates` shows the missing arguments; --force deletes the connection anyway, and turns the messages into dead letters, which `flowcli ls dead` lists")
 }
 
 func have(n int64) string {

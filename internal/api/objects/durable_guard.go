@@ -42,7 +42,7 @@ func supportedFunctions(level uint32, module string, functions []*messages.Funct
 	supported := make([]*messages.Function, len(functions))
 	for i, f := range functions {
 		if f.Kind.Durable() || f.Kind.Method() {
-			return nil, messages.Errorf(messages.Conflict, "deploy", module+"."+f.Name, "upgrade required: the network is at feature level %d, but actors and durable functions need level %d", level, messages.LevelDurable).
+			return nil, messages.Errorf(messages.Conflict, "deploy", module+"."+f.Name, "upgrade all nodes to use actors and durable functions: the network is at feature level %d, and needs level %d", level, messages.LevelDurable).
 				WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 		}
 		if refusal := model.KnowsWebhooks(level, "deploy", module+"."+f.Name); refusal != nil && f.Webhook != nil {
@@ -134,7 +134,7 @@ func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *mes
 			return err
 		}
 		if total := response.GetActors().GetTotal(); total > 0 {
-			refusal := messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "removing class %s would delete the state of %s", class, rpc.Count(total, "actor"))
+			refusal := messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "removing class %s would delete the state of %s (instances of that class)", class, rpc.Count(total, "actor"))
 			if len(functions) == 0 {
 				return refusal.WithHint("use --force to delete the state too")
 			}
@@ -160,8 +160,8 @@ func (o *Service) refuseRetiredInUse(ctx context.Context, op string, socket *mes
 	if err != nil || calls == 0 {
 		return err
 	}
-	return messages.Errorf(messages.Conflict, op, subjectOf(socket.Kind, socket.Name), "the socket cannot be deleted yet: it may be needed by %s still running on an earlier version of the code", rpc.Count(calls, "call")).
-		WithHint("wait for them to complete, move them to the current code with `flowcli workflow upgrade`, or use --force")
+	return messages.Errorf(messages.Conflict, op, subjectOf(socket.Kind, socket.Name), "this function may still be needed by %s in progress on an earlier version of the code", rpc.Count(calls, "call")).
+		WithHint("wait for those calls to complete, or move them to the current code with `flowcli workflow upgrade`; to delete anyway, use --force")
 }
 
 // RefuseLoss returns an error for each change that would delete actor state, or remove a function that
@@ -198,7 +198,7 @@ func (o *Service) refuseLoss(ctx context.Context, name string, functions []*mess
 		return err
 	}
 	if len(retired) > 0 {
-		return messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "cannot update yet: the new code removes the function %s, but %s running on an earlier version may still need it", retired[0].Name, rpc.Count(calls, "call")).
+		return messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "the new code removes the function %s, which may still be needed by %s in progress", retired[0].Name, rpc.Count(calls, "call")).
 			WithHint("keep the function and its socket until those calls complete, or use --force")
 	}
 	return o.refuseStateLoss(ctx, op, processor, functions)

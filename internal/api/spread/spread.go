@@ -48,7 +48,7 @@ func Value(text []byte) ([]byte, error) {
 		return text, nil
 	}
 	if !utf8.Valid(text) && !isValidWithBlobs(text) {
-		return nil, fmt.Errorf("the data is not valid UTF-8")
+		return nil, fmt.Errorf("the JSON data is not valid UTF-8")
 	}
 	if messages.IsOrdinaryJSON(text) {
 		return trim(text), nil
@@ -57,7 +57,7 @@ func Value(text []byte) ([]byte, error) {
 		return nil, syntax(text)
 	}
 	if depth(text) > MaxDepth {
-		return nil, fmt.Errorf("the data is nested deeper than %d levels", MaxDepth)
+		return nil, fmt.Errorf("the JSON data is nested deeper than %d levels", MaxDepth)
 	}
 	if err := numbers(text); err != nil {
 		return nil, err
@@ -237,7 +237,7 @@ func tooMany(n int) error {
 // syntax says why a text is not JSON.
 func syntax(text []byte) error {
 	if len(trim(text)) == 0 {
-		return fmt.Errorf("the data is empty; expected JSON")
+		return fmt.Errorf("expected JSON, but the input is empty")
 	}
 	var raw json.RawMessage
 	err := json.Unmarshal(text, &raw)

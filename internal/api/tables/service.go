@@ -75,7 +75,7 @@ func (s *Service) Select(ctx context.Context, request *connect.Request[messages.
 	case err != nil:
 		return nil, err
 	case s.engine == nil:
-		return nil, messages.Errorf(messages.Unavailable, Op, Subject, "this node has no SQL engine")
+		return nil, messages.Errorf(messages.Unavailable, Op, Subject, "internal error: this node has no SQL engine")
 	case strings.TrimSpace(m.Statement) == "":
 		return nil, messages.Errorf(messages.Invalid, Op, Subject, "an SQL statement is required").WithHint("list the tables with `flowcli sql --tables`")
 	case len(m.Statement) > maxStatementBytes:

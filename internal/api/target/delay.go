@@ -11,8 +11,8 @@ import (
 // and an earliest start in Unix microseconds. Both can be 0.
 func (t *Socket) checkAccepts(op string, delay, notBefore int64) error {
 	if t.retired {
-		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "the socket's function was removed from the code").
-			WithHint("restore the function and deploy again; until then, only durable functions that started before its removal can call it")
+		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "this function was removed from the code").
+			WithHint("restore the function and deploy again")
 	}
 	if delay == 0 && notBefore == 0 {
 		return nil

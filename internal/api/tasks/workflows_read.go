@@ -79,7 +79,7 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	if call.Kind.Durable() {
-		return nil, messages.Errorf(messages.Invalid, op, m.Id, "this is a durable call of the function %s, so it has no predefined steps to show", call.Socket).WithHint("to read the call's history, use the API method Journals/Get")
+		return nil, messages.Errorf(messages.Invalid, op, m.Id, "this ID belongs to a call of the @durable function %s, which has no predefined steps to show", call.Socket).WithHint("to read the call's history, use the API method Journals/Get")
 	}
 	if !call.IsWorkflow {
 		return nil, messages.Errorf(messages.Invalid, op, m.Id, "this is a call of %s, not a workflow", call.Socket).WithHint("flowcli ls call %s", m.Id)
@@ -133,14 +133,14 @@ func (w *Workflows) treeOf(ctx context.Context, op string, call *messages.CallIn
 		return root, nil
 	}
 	if call.Flowparent != "" {
-		return nil, messages.Errorf(messages.Invalid, op, call.Id, "this call is part of a larger workflow, where it processes one item of a list").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
+		return nil, messages.Errorf(messages.Invalid, op, call.Id, "this ID belongs to one item of a map step; use the ID of the parent workflow").WithHint("flowcli workflow show %s --path %s", call.Flowparent, call.Path)
 	}
 	if failed, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: call.Parent, Arguments: true})); err == nil {
 		if root := documentOf(failed.Msg); root != nil && root.OnError != nil {
 			return root.OnError, nil
 		}
 	}
-	return nil, messages.Errorf(messages.Invalid, op, call.Id, "cannot find this call's steps in workflow %s, which started the call", call.Parent).WithHint("flowcli ls call %s --graph", call.Id)
+	return nil, messages.Errorf(messages.Invalid, op, call.Id, "cannot read the definition of this workflow's steps from its parent workflow %s", call.Parent).WithHint("flowcli ls call %s --graph", call.Id)
 }
 
 // documentOf parses the document that a workflow was sent with. It returns nil if the workflow has

@@ -40,7 +40,9 @@ type Service struct {
 // New creates the service. secrets is nil if the node cannot read secrets.
 func New(reads *backend.Reader, guard *guard.Guard, tasks *tasks.Service, secrets Secrets, logger *slog.Logger) *Service {
 	if secrets == nil {
-		secrets = func(context.Context, string) (string, error) { return "", errors.New("this node cannot read secrets") }
+		secrets = func(context.Context, string) (string, error) {
+			return "", errors.New("internal error: this node cannot read secrets")
+		}
 	}
 	rejected := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "flow_webhook_rejected_total", Help: "Webhook requests that were rejected before a call was stored."}, []string{"socket", "reason"})
 	return &Service{Rejected: rejected, reads: reads, guard: guard, tasks: tasks, secrets: secrets, logger: logger}

@@ -36,7 +36,7 @@ var ErrGrown = messages.Errorf(messages.Gone, "back up network", "", "partitions
 // position for each group, the backup contains only the entries committed after those positions.
 func Write(ctx context.Context, source Source, after []*messages.Position, to io.Writer) error {
 	if len(source.KnownBlobs)%len(blob.Hash{}) != 0 {
-		return messages.Errorf(messages.Invalid, opBackup, source.Header.Name, "the field `known_blobs` must consist of 32-byte hashes")
+		return messages.Errorf(messages.Invalid, opBackup, source.Header.Name, "the request field `known_blobs` must consist of 32-byte hashes")
 	}
 	err := write(ctx, source, after, to)
 	if errors.Is(err, errFirstBlob) {
@@ -170,7 +170,7 @@ func setStart(h *archive.Header, after []*messages.Position) error {
 		return ErrGrown
 	}
 	if len(seen) != h.Groups || len(after) != h.Groups {
-		return messages.Errorf(messages.Invalid, "back up network", h.Name, "the field `after` has %d log positions, but needs one for each of the %d Raft groups", len(after), h.Groups)
+		return messages.Errorf(messages.Invalid, "back up network", h.Name, "the request field `after` has %d entries, but needs %d distinct ones; pass all the positions from the previous backup, or omit the field for a full backup", len(after), h.Groups)
 	}
 	return nil
 }

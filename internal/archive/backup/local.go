@@ -54,7 +54,7 @@ func (c *replicaSnapshot) Entries(ctx context.Context, take func(raftstore.Entry
 	}
 	err := c.replica.Entries(c.after, max(c.to, c.after), take)
 	if errors.Is(err, raftstore.ErrCut) {
-		return messages.Errorf(messages.Gone, "back up network", c.replica.ID().Name(), "cannot make an incremental backup: the log entries after entry %d were already compacted", c.after).
+		return messages.Errorf(messages.Gone, "back up network", c.replica.ID().Name(), "cannot make an incremental backup: the node no longer keeps all the changes since the previous backup (log entry %d)", c.after).
 			WithHint("start with a full backup")
 	}
 	return err

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrBusy means that Prune could not lock the folder.
-var ErrBusy = errors.New("another backup is writing to the directory")
+var ErrBusy = errors.New("another backup is writing to the directory; try again when that backup has finished")
 
 const lockRetry = 20 * time.Millisecond
 

@@ -114,7 +114,7 @@ func (b *workspace) checkNoneUnknown() (err error) {
 		err = errors.Join(err, g.View(func(view kv.View) error {
 			for id := messages.GroupID(len(b.groups)); id <= messages.MaxPartitions; id++ {
 				if outbox.Last(view, id)+outbox.AppliedFrom(view, id) > 0 {
-					return messages.Errorf(messages.Conflict, "recover", g.id.Name(), "the surviving copy of the network's configuration is too old: it does not include partition %d", id).
+					return messages.Errorf(messages.Conflict, "recover", g.id.Name(), "the surviving copy of the network's configuration is too old: it was saved before partition (shard) %d was added", id).
 						WithHint("use --with to add a data directory that has a newer copy, or restore a backup")
 				}
 			}

@@ -24,7 +24,7 @@ func addAttribute(ctx *apply.Context, id keyed.ID, subject string, c *messages.S
 	const op = "edit actor"
 	var current, added map[string]json.RawMessage
 	if json.Unmarshal(c.State, &added) != nil || len(added) != 1 {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "invalid request: exactly one attribute can be added to an actor's state at a time")
+		return nil, messages.Errorf(messages.Invalid, op, subject, "to add to an actor's state, send a JSON object with exactly one attribute")
 	}
 	created := keyed.ID{Scope: id.Scope, Name: c.CreateId}
 	if c.CreateId != "" {
@@ -73,7 +73,7 @@ func checkCreation(ctx *apply.Context, op, subject string, id keyed.ID, state []
 		return messages.Errorf(messages.Invalid, op, subject, "%s", problem)
 	}
 	if actor.Exists(ctx.Tx, id) || keyed.Load(ctx.Tx, id).Permits > 0 {
-		return messages.Errorf(messages.Conflict, op, subject, "the actor to create already exists")
+		return messages.Errorf(messages.Conflict, op, subject, "the request also creates a second actor, but an actor with that ID already exists")
 	}
 	return nil
 }

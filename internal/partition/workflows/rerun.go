@@ -116,7 +116,7 @@ func checkNotRerun(ctx *apply.Context, m *messages.StartWorkflow, old *messages.
 		return nil
 	}
 	by := messages.CallIDFrom(old.Again)
-	refusal := messages.Errorf(messages.Conflict, op, "workflow "+messages.CallIDFrom(m.Rerun.Of).String(), "the workflow was already rerun as %s, so another rerun would repeat work", by)
+	refusal := messages.Errorf(messages.Conflict, op, "workflow "+messages.CallIDFrom(m.Rerun.Of).String(), "the workflow was already rerun as %s; rerunning the original again would run the same steps twice", by)
 	if place, ok := call.Find(ctx.Tx, by); ok {
 		if state := call.At(ctx.Tx, place).State; state == messages.CallState_FAILED || state == messages.CallState_CANCELLED {
 			return refusal.WithHint("that rerun has not finished either; continue from it with: flowcli rerun %s", by)

@@ -240,7 +240,7 @@ class Declarations:
         used, method = self.decorators(node), inherited is not None
         generator = any(isinstance(inner, (ast.Yield, ast.YieldFrom)) for inner in own_nodes(node))
         if generator and (method or "durable" in used):
-            raise mistake(node, "%s cannot be a generator, because it is %s" % (name, "an actor's method" if method else "@durable"))
+            raise mistake(node, "%s cannot be a generator, because it is %s; return a value instead of using yield" % (name, "an actor's method" if method else "@durable"))
         if "readonly" in used and (not method or "durable" in used):
             raise mistake(node, "%s cannot be both @readonly and @durable" % name if method else "%s is @readonly, but is not an actor's method" % name)
         kind = "readonly_method" if "readonly" in used else "method" if method else "generator" if generator else ""
@@ -276,7 +276,7 @@ class Declarations:
                     continue
                 if not called.name.startswith("_"):
                     advice = "write `await Socket({0}).submit(…)`, or rename it to _{0} if it has no side effects".format(called.name)
-                    raise mistake(call, "%s is @durable and calls %s directly, so the call would run again on every replay; %s" % (name, called.name, advice))
+                    raise mistake(call, "%s is @durable and calls %s directly, so the call would run again whenever the durable function is replayed to resume it; %s" % (name, called.name, advice))
                 if called not in bodies:
                     bodies.append(called)
 
@@ -322,7 +322,7 @@ class Declarations:
                 raise mistake(member, "%s.%s is a mutable class attribute, which all actors in a worker would share; set it in __init__, or move it to module level if it is a constant" % (node.name, name))
         for parameter in asked(constructor, self.text, self.decorating())[1:] if constructor else ():
             if not parameter["has_default"] and parameter["kind"] not in (VAR_POSITIONAL, VAR_KEYWORD):
-                advice = "an actor is created without arguments, and its ID is this_call().actor_id"
+                advice = "an actor is created without arguments; remove the argument or give it a default (to get the actor's ID, use this_call().actor_id)"
                 raise mistake(constructor, "%s.__init__ requires the argument %s, but %s" % (node.name, parameter["name"], advice))
 
     def decorating(self):
@@ -333,7 +333,7 @@ class Declarations:
         if not takes or takes[0]["kind"] > POSITIONAL_OR_KEYWORD:
             raise mistake(node, "%s needs self as its first parameter" % name)
         if any(parameter["name"] == "actor_id" for parameter in takes):
-            raise mistake(node, "%s cannot have a parameter named actor_id; the actor's own ID is this_call().actor_id" % name)
+            raise mistake(node, "%s cannot have a parameter named actor_id, which is reserved; to get the actor's ID, use this_call().actor_id" % name)
         kind = POSITIONAL_ONLY if takes[1:] and takes[1]["kind"] == POSITIONAL_ONLY else POSITIONAL_OR_KEYWORD
         actor_id = {"name": "actor_id", "kind": kind, "has_default": False, "default_text": "", "type": "str | int"}
         return self.describe(node, name, [actor_id] + takes[1:], inherited)

@@ -31,7 +31,7 @@ def check(part: Any, functions: Functions, comes_in: bool, path: str = "") -> No
     """Raises Refused with the path of the first invalid part."""
     part = {"run": part} if isinstance(part, str) else part
     if has_expressions(part):
-        raise Refused("testing.local cannot run a workflow that contains expressions; use testing.node, which starts a real node")
+        raise Refused("testing.local cannot run a workflow that contains expressions, such as an `if` condition; use testing.node, which starts a real node")
     part, each = _split_list(part)
     reason = _wrong(part, path) or ("run" in part and _wrong_step(part, functions, comes_in))
     if "map" in part and "over" not in part and not comes_in:
@@ -111,7 +111,7 @@ def check_string_keys(result: Any) -> None:
     if dataclasses.is_dataclass(type(result)):
         result = [getattr(result, field.name) for field in dataclasses.fields(result)]
     if isinstance(result, dict) and (wrong := [key for key in result if not isinstance(key, str)]):
-        raise Refused(f"the result has the key {wrong[0]!r}, but JSON keys must be strings")
+        raise Refused(f"the function returned a dict with the key {wrong[0]!r}, but JSON keys must be strings")
     for inner in result.values() if isinstance(result, dict) else result if isinstance(result, (list, tuple)) else ():
         check_string_keys(inner)
 

@@ -105,7 +105,7 @@ def _instance(cls: Any, value: Any) -> Any:
         return validate(value)
     if hasattr(cls, "__dataclass_fields__"):
         if not isinstance(value, dict):
-            raise TypeError(f"expected an object with the dataclass's fields, got {type(value).__name__}")
+            raise TypeError(f"expected a dict of the dataclass's fields, got {type(value).__name__}")
         computed = {field.name for field in dataclasses.fields(cls) if not field.init}
         return cls(**{name: v for name, v in value.items() if name not in computed})
     if issubclass(cls, (datetime.date, datetime.time)):

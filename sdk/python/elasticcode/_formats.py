@@ -85,7 +85,7 @@ def _write_table(table: Any) -> tuple[str, list[memoryview]]:
         table, cls = _from_pandas(table), "pandas.DataFrame"
     for field in table.schema:  # pyarrow writes these columns, but cannot read them
         if arrow.types.is_dictionary(field.type) and getattr(field.type.value_type, "extension_name", "").startswith("pandas."):
-            raise ValueError("categories that are intervals or periods are not supported; pass labels= to pandas.cut(), or convert them with astype(str)")
+            raise ValueError("cannot send a pandas column with categories that are intervals or periods; pass labels= to pandas.cut(), or convert the column with astype(str)")
     with arrow.ipc.new_file(out, table.schema) as writer:
         writer.write_table(table.unify_dictionaries())  # the file format allows one dictionary for each column
     return _TABLE + cls, out.buffers

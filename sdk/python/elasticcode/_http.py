@@ -57,7 +57,7 @@ class Route:
         while not response.status:
             response.feed(sock.recv(READ_SIZE))
         if response.status != 200:
-            raise ConnectionError(f"the proxy rejected the tunnel with status {response.status}")
+            raise ConnectionError(f"the HTTP proxy refused to connect to the node: status {response.status}")
 
     def _proxy_headers(self) -> dict[str, str]:
         if not self.proxy or not self.proxy.username:

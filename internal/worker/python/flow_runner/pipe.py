@@ -92,6 +92,6 @@ def read_exactly(size: int) -> bytes:
     while len(data) < size:
         chunk = os.read(REQUESTS, size - len(data))
         if not chunk:
-            raise SystemExit("the node closed the connection")
+            raise SystemExit("the worker is exiting because flow-node closed the connection")
         data += chunk
     return data
