@@ -153,7 +153,7 @@ func TestStateAheadOfItsLogIsLost(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := a.try(true); !errors.Is(err, raftstore.ErrLostState) || !strings.Contains(err.Error(), "state is at") {
+	if err := a.try(true); !errors.Is(err, raftstore.ErrLostState) || !strings.Contains(err.Error(), "has applied entry") {
 		t.Fatalf("started behind its state: %v", err)
 	}
 }

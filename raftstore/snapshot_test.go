@@ -168,7 +168,7 @@ func TestStateBehindItsSnapshotIsLost(t *testing.T) {
 	fill(t, a, 1)
 	a.stop()
 	a.kv = before.Crash(0) // the flush that the marker speaks of never reached the disk
-	if err := a.try(true); !errors.Is(err, raftstore.ErrLostState) || !strings.Contains(err.Error(), "its last snapshot was at") {
+	if err := a.try(true); !errors.Is(err, raftstore.ErrLostState) || !strings.Contains(err.Error(), "but had already reached entry") {
 		t.Errorf("started behind its snapshot: %v", err)
 	}
 	a.kv = raftstore.NewMemory() // or the whole store was replaced

@@ -170,7 +170,7 @@ func TestListenSaysThatItListensOnlyWhenItDoes(t *testing.T) {
 	for _, count := range []string{"0", "-1"} {
 		complains(t, s.run("listen", "-n", "*", "-c", "*", "--count", count), 2, "--count "+count, "at least 1")
 	}
-	complains(t, s.run("listen", "-n", "*", "-c", "*", "-a", ""), 2, "--adaptor", "function name is empty")
+	complains(t, s.run("listen", "-n", "*", "-c", "*", "-a", ""), 2, "--adaptor", "name of a function to call for each message, but the value is empty")
 }
 
 func TestNoticeHasTheNamesOfTheReference(t *testing.T) {

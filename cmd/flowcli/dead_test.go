@@ -192,7 +192,7 @@ func TestDeadLettersAreDroppedOnlyWhenThatIsSaid(t *testing.T) {
 	if r := s.run("dead", "drop", deadID(9), "--yes"); r.code != 3 || strings.Count(r.err, deadID(9)) != 1 {
 		t.Errorf("one that is not there: exit code %d\n%s", r.code, r.err)
 	}
-	if r := s.run("dead", "drop", deadID(0), deadID(9), "--yes"); r.code != 3 || !strings.Contains(r.err, "failed for 1 of 2") {
+	if r := s.run("dead", "drop", deadID(0), deadID(9), "--yes"); r.code != 3 || !strings.Contains(r.err, "1 of 2 could not be processed") {
 		t.Errorf("one of two is not there: exit code %d\n%s", r.code, r.err)
 	}
 	if r := s.run("dead", "drop", "--type", "nosuch", "--yes"); r.code != 0 || !strings.Contains(r.err, "no matching dead letters") {

@@ -227,7 +227,7 @@ func TestLogoutKnowsTheNodeAsLoginDid(t *testing.T) {
 		t.Errorf("login again: %+v", r)
 	}
 	wants(t, s.run("logout"), 0, "")
-	complains(t, s.run("token"), 3, "no token is saved for these nodes")
+	complains(t, s.run("token"), 3, "you have no saved login token for these addresses")
 }
 
 // What login gets is kept and shown from then on, until logout.
@@ -255,7 +255,7 @@ func TestLogin(t *testing.T) {
 	if r := s.run("logout"); r.code != 0 || last[*messages.RevokeTokensRequest](t, s.fake).Ids[0] != "id1" {
 		t.Errorf("logout: %+v", r)
 	}
-	complains(t, s.run("token"), 3, "no token is saved for these nodes")
+	complains(t, s.run("token"), 3, "you have no saved login token for these addresses")
 	wants(t, s.run("can-i", "READ"), 0, "yes: joe has READ\n")
 	if r := s.run("can-i", "ALL", "x"); r.code != 7 || r.out != "no: joe has READ\n" || r.err != "" {
 		t.Errorf("can-i: %+v", r)

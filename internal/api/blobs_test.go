@@ -293,7 +293,7 @@ func TestModelAndActorStateRejectBlobs(t *testing.T) {
 		"Objects/Update": `{"kind": "KIND_SOCKET", "name": "sample.emit_one", "fields": ["socket.schedule_data"], "object": {"socket": {"schedule_data": %s}}}`,
 		"Objects/Create": `{"object": {"kind": "KIND_PROCESSOR", "name": "w", "processor": {"builtin_echo": true, "overrides": [{"function": "f", "code": %s}]}}}`,
 	} {
-		s.answers(tokenOf("admin"), method, fmt.Sprintf(request, value), 400, "cannot contain a stored blob")
+		s.answers(tokenOf("admin"), method, fmt.Sprintf(request, value), 400, "cannot contain an uploaded file")
 	}
 }
 
@@ -352,7 +352,7 @@ func TestEndpointsTransferFiles(t *testing.T) {
 		{"bytes", form("one@a.csv=x"), "application/json", 200, `"type":"application/octet-stream","size":1}`},
 		{"file[]", form("one@a.csv=x"), "", 200, `"a.csv"}]`},
 		{"directory", form("one@d/a=x", "one@b=y"), "", 200, `"d/a":{"$flow.blob"`},
-		{"directory", form("one@../a=x"), "", 400, "not a relative path"},
+		{"directory", form("one@../a=x"), "", 400, "needs a unique relative path"},
 		{"integer", form("one@a=x"), "", 400, "must be of type integer"},
 		{"integer", form("one=007"), "", 200, "7\n"},
 		{"file", request{long, curl}, "", 200, long},

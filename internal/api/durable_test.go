@@ -122,7 +122,7 @@ func TestDelayedCallsWaitAndInvalidDelaysAreRejected(t *testing.T) {
 		`"delay": 1, "not_before": 1`:         "not both",
 		`"delay": "9000000000000000000"`:      "10 years",
 		`"not_before": "9000000000000000000"`: "10 years",
-		`"delay": 1, "to_gate": true`:         "arguments one at a time",
+		`"delay": 1, "to_gate": true`:         "just one of a call's arguments",
 	} {
 		s.expect("Tasks/Submit", `{"socket": "shop.export", "named": {"tenant": "1"}, `+fields+`}`, 400, reason)
 	}
@@ -150,7 +150,7 @@ func TestOneMailboxCanBePausedAndOverridden(t *testing.T) {
 	s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, id), 200, `"state":"finished"`)
 	s.expect("Access/ListAudit", `{}`, 200, "mailbox acme")
 
-	s.expect("Mailboxes/List", `{"socket": "shop.rows"}`, 400, "all share one mailbox")
+	s.expect("Mailboxes/List", `{"socket": "shop.rows"}`, 400, "needs a function whose calls are grouped by an argument")
 	s.expect("Mailboxes/Update", `{"socket": "shop.export", "key": "acme"}`, 400, "no change")
 	s.expect("Mailboxes/Update", `{"socket": "shop.export", "key": "acme", "rate": "fast"}`, 400, "N/s")
 	s.expect("Mailboxes/Update", `{"socket": "shop.Cart.add", "key": "ada", "concurrency": 2}`, 400, "only be paused")

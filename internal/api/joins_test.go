@@ -20,7 +20,7 @@ func TestCallsJoinOnlyRunsThatTheirSenderSees(t *testing.T) {
 		return s.post(method, `{"socket": "sample.emit_one", `+data+`, "tracking": "`+run+`"}`, tokenOf(user))
 	}
 	for _, method := range []string{"Tasks/Run", "Tasks/Submit", "Tasks/SubmitBatch"} {
-		if status, body := send(method, "right", s.call); status != 403 || !strings.Contains(body, "belongs to another user") || !strings.Contains(body, "omit the tracking ID") {
+		if status, body := send(method, "right", s.call); status != 403 || !strings.Contains(body, "already used by another user") || !strings.Contains(body, "omit the tracking ID") {
 			t.Errorf("%s into a run of somebody else: %d %s", method, status, body)
 		}
 		for user, run := range map[string]string{"owner": s.call, "admin": s.call, "right": messages.NewCallID("nobody's", 1, 0).String()} {

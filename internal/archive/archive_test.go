@@ -106,11 +106,11 @@ func TestNonBackupIsRejected(t *testing.T) {
 	for name, test := range map[string]struct{ file, want string }{
 		"nothing":             {"", "is not a backup"},
 		"a text":              {"hello\n", "is not a backup"},
-		"one long line":       {Magic + strings.Repeat("x", maxHeader), "cannot read the header"},
-		"a later format":      {"flowbak3 {}\n", "cannot read the header"},
+		"one long line":       {Magic + strings.Repeat("x", maxHeader), "header is not in a format"},
+		"a later format":      {"flowbak3 {}\n", "header is not in a format"},
 		"no groups":           {Magic + `{"network":"n"}` + "\n", "not a valid backup header"},
 		"a later network":     {newer, "use version dev"},
-		"a header and no end": {Magic, "cannot read the header"},
+		"a header and no end": {Magic, "header is not in a format"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := readAll(strings.NewReader(test.file))

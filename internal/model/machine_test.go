@@ -11,7 +11,7 @@ import (
 
 func TestNothingGoesBeforeTheNetworkIsFounded(t *testing.T) {
 	w := newWorld(t)
-	w.refused(queue("q"), messages.Unavailable, "has not been created yet")
+	w.refused(queue("q"), messages.Unavailable, "still starting for the first time")
 	w.refused(&messages.NodeUp{Node: nodeInfo("a", 1, 2)}, messages.Unavailable)
 	w.refused(&messages.Found{NetworkId: "net", Name: "net", Partitions: 0, Founder: nodeInfo("a", 1, 2)}, messages.Invalid, "partition count")
 }
@@ -54,7 +54,7 @@ func TestUnknownCommandStopsTheReplica(t *testing.T) {
 }
 
 func TestPartitionCommandIsRefused(t *testing.T) {
-	founded(t, 1).refused(&messages.Tick{}, messages.Invalid, "for partitions")
+	founded(t, 1).refused(&messages.Tick{}, messages.Invalid, "sent to the wrong Raft group")
 }
 
 func TestDeliveredCommandCountsOnce(t *testing.T) {

@@ -72,7 +72,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 	if w.deployed() != "p@a=2 p@b=2" || w.get(messages.Kind_KIND_NODE, "b").GetNode().DownSince != 0 {
 		t.Errorf("back: %s", w.deployed())
 	}
-	w.refused(&messages.NodeUp{Node: nodeInfo("b", 1, 2)}, messages.Conflict, "start number 1")
+	w.refused(&messages.NodeUp{Node: nodeInfo("b", 1, 2)}, messages.Conflict, "start count was 1")
 	version := w.get(messages.Kind_KIND_NODE, "b").Version
 	w.do(&messages.NodeUp{Node: nodeInfo("b", 2, 2)})
 	if w.get(messages.Kind_KIND_NODE, "b").Version != version {
@@ -150,7 +150,7 @@ func TestNodeIsRemovedOnlyWhenItIsDownAndNotNeeded(t *testing.T) {
 	emptied.Id = "node-new"
 	w.do(&messages.NodeUp{Node: emptied})
 	w.do(&messages.NodeDown{Node: "node-a", Boot: 1})
-	w.refused(&messages.NodeRemove{Node: "a"}, messages.Conflict, "only voting replica")
+	w.refused(&messages.NodeRemove{Node: "a"}, messages.Conflict, "only up-to-date copy")
 }
 
 func TestPlacementOfGroupsIsChecked(t *testing.T) {

@@ -97,7 +97,7 @@ func TestBadValuesAreRefused(t *testing.T) {
 		{p(func(p *messages.Processor) { p.Timelimit = -1 }), messages.Invalid, []string{"timelimit"}},
 		{p(func(p *messages.Processor) { p.Ratelimit = "60" }), messages.Invalid, []string{"60", "N/s"}},
 		{p(func(p *messages.Processor) { p.Ratelimit = "0/s" }), messages.Invalid, []string{"0/s"}},
-		{p(func(p *messages.Processor) { p.Hostname = "mars" }), messages.NotFound, []string{"mars", "nodes: a"}},
+		{p(func(p *messages.Processor) { p.Hostname = "mars" }), messages.NotFound, []string{"mars", "one of: a"}},
 		{s(func(s *messages.Socket) { s.Queue = "qq" }), messages.NotFound, []string{"qq", "nearest: q"}},
 		{s(func(s *messages.Socket) { s.Queue = "" }), messages.Invalid, []string{"queue", "q"}},
 		{s(func(s *messages.Socket) { s.Processor = "nope" }), messages.NotFound, []string{"nope", "p"}},

@@ -208,6 +208,6 @@ func TestPlugsOfASocketAreBounded(t *testing.T) {
 	for i := range messages.MaxPlugs {
 		w.do(plug(fmt.Sprint(i), "s RESULT t"))
 	}
-	w.refused(plug("more", "s RESULT u"), messages.Exhausted, "outgoing plugs (limit 64) on socket s", "connect the other destinations to that function")
-	w.refused(plug("more", "u RESULT t"), messages.Exhausted, "incoming plugs (limit 64) on socket t", "second socket for the same function")
+	w.refused(plug("more", "s RESULT u"), messages.Exhausted, "outgoing plugs: at most 64 can forward data from socket s", "connect the other destinations to that function")
+	w.refused(plug("more", "u RESULT t"), messages.Exhausted, "incoming plugs: at most 64 can forward data to socket t", "second socket for the same function")
 }

@@ -23,7 +23,7 @@ func TestQuotaAdmitsOrRejectsFixedConcurrency(t *testing.T) {
 	w.do(newQuota("shop", &messages.Quota{Processors: []string{"shop*"}, Cpus: 40, Resources: map[string]float64{"gpu": 0}}))
 	w.do(processor("shop.web", 36, "f"))
 	w.do(processor("other", 100, "f"))
-	w.refused(processor("shop.mail", 8, "f"), messages.Exhausted, "quota shop allows 40 CPUs; 36 are assigned", "needs 8")
+	w.refused(processor("shop.mail", 8, "f"), messages.Exhausted, "quota shop allows 40 CPUs, but other processors already reserve 36 and", "needs 8")
 	w.do(processor("shop.mail", 4, "f"))
 	w.refused(autoProcessor("shop.auto", 0), messages.Exhausted, "needs 1")
 	w.refused(processorUpdate("shop.mail", &messages.Processor{CallCpus: 1500}, "processor.call_cpus"), messages.Exhausted, "needs 6")

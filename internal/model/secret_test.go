@@ -64,7 +64,7 @@ func TestSecrets(t *testing.T) {
 		why     string
 	}{
 		{[]string{"dB"}, messages.NotFound, "secret \"dB\" not found"}, {[]string{"A-B=db"}, messages.Invalid, "invalid environment variable name"}, {[]string{"=db"}, messages.Invalid, "invalid environment variable name"},
-		{[]string{"FLOW_X=db"}, messages.Invalid, "is reserved"}, {[]string{"db", "db=db"}, messages.Invalid, "assigned two secrets"},
+		{[]string{"FLOW_X=db"}, messages.Invalid, "is reserved"}, {[]string{"db", "db=db"}, messages.Invalid, "two secrets use the same environment variable"},
 	} {
 		w.refused(set(row.secrets...), row.kind, row.why)
 	}

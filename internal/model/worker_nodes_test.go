@@ -48,7 +48,7 @@ func TestJoinTokenDeterminesTheScheduler(t *testing.T) {
 	if got := named(w.state, messages.Kind_KIND_NODE, "w").GetNode().Scheduler; got != named(w.state, messages.Kind_KIND_SCHEDULER, "gpu").Id {
 		t.Errorf("the node is in scheduler %s", got)
 	}
-	w.refused(giveNode("w", DefaultScheduler), messages.Conflict, "set by its join token")
+	w.refused(giveNode("w", DefaultScheduler), messages.Conflict, "the node's join token", "determines the scheduler")
 	w.refused(&messages.Delete{Kind: messages.Kind_KIND_SCHEDULER, Name: "gpu"}, messages.Conflict, "join tokens: pool")
 	w.do(&messages.Delete{Kind: messages.Kind_KIND_SCHEDULER, Name: "gpu", Force: true})
 	w.gone(messages.Kind_KIND_JOIN_TOKEN, "pool")

@@ -55,7 +55,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		{"x", "", "several files in the repository match this module name; choose one with --modulepath: deep/one/x.js, deep/two/x.js"},
 		{"deep", "", "the folder deep contains no executable file; to deploy the folder's scripts, make them executable with `git update-index --chmod=+x"},
 		{"dos", "", "line 1 ends with CRLF"},
-		{"broken", "", "cannot be read by Node.js"},
+		{"broken", "", "cannot be parsed by Node.js"},
 		{"order", "", "the repository has no such module; available: orders, "},
 	} {
 		p := r.processor(c.module)

@@ -45,7 +45,7 @@ func TestWorkspaceMemberNeverComesFromTheRegistry(t *testing.T) {
 		t.Errorf("the module loaded %s", got)
 	}
 	_, err := s.Prepare(t.Context(), newRepository(t, workspaceFiles("^2.0.0")).processor("jobs"), nil)
-	refused(t, err, messages.Invalid, `packages/app/package.json requires prices "^2.0.0"`, "instead of using the workspace member in packages/prices")
+	refused(t, err, messages.Invalid, `packages/app/package.json requires prices "^2.0.0"`, "instead of using your local copy in packages/prices")
 	if _, err := os.Stat(ran); err == nil {
 		t.Error("the install script of the registry's package ran")
 	}

@@ -136,7 +136,7 @@ func TestIdleUserIDsAreReused(t *testing.T) {
 	if len(seen) != all {
 		t.Fatalf("%d processors have %d users", all, len(seen))
 	}
-	if _, err := u.Enter("one more"); err == nil || !strings.Contains(err.Error(), "no free user IDs") {
+	if _, err := u.Enter("one more"); err == nil || !strings.Contains(err.Error(), "run out of Unix user IDs") {
 		t.Errorf("with a worker of each: %v", err)
 	}
 	enter("7") // has two workers

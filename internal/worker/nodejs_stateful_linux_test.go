@@ -265,7 +265,7 @@ func TestNodeJSStallsOnAMismatch(t *testing.T) {
 	expect[Ready](s)
 	for function, want := range map[string]string{
 		"impure": "STALLED mismatch: turn 1, functions.cjs:23: pay.charge has other arguments than recorded",
-		"drifts": "STALLED mismatch: turn 1, functions.cjs:24: the time until the next timer is …",
+		"drifts": "STALLED mismatch: turn 1, functions.cjs:24: a sleep or timeout changed when the function was resumed: the time left is …",
 	} {
 		j := newNodeJournal(s, function, true)
 		j.turn()

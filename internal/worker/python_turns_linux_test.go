@@ -207,7 +207,7 @@ func TestPythonTurns(t *testing.T) {
 		j.turn()
 		writeText(t, setting, "1.1")
 		j.tag = 0
-		wantSummary(t, j.turn(), "STALLED; mismatch: turn 1, functions.py:23: the time until the next timer is 1.1 s during replay, but was 5 s in the original run")
+		wantSummary(t, j.turn(), "STALLED; mismatch: turn 1, functions.py:23: a sleep or timeout changed when the function was resumed: the time left is 1.1 s, but was 5 s in the original run")
 		if done, _ := j.attempt(true); wantSummary(t, done, "SUSPENDED").Deadline != j.now+1_100_000 {
 			t.Errorf("changes %v", done.Changes)
 		}

@@ -78,7 +78,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 		{"add socket -n s -q pyfi.quue1 -pn proc1 -t do_this", 3, []string{`"pyfi.quue1"`, "nearest: pyfi.queue1"}},
 		{"add socket -n s -q pyfi.queue1 -pn porc1 -t do_this", 3, []string{`"porc1"`, "nearest: proc1"}},
 		{"add socket -n s -q pyfi.queue1 -pn proc1 -t do_thus", 3, []string{`"do_thus"`, "its functions are: do_this"}},
-		{add + " -h mars", 3, []string{`"mars"`, "nodes: n1"}},
+		{add + " -h mars", 3, []string{`"mars"`, "one of: n1"}},
 		{"update queue nowhere --max-length 1", 3, []string{"nowhere", "available: ", "pyfi.queue1"}},
 		{"update processor porc1 -w 2", 3, []string{"porc1", "proc1"}},
 		{"delete socket nowhere", 3, []string{"nowhere"}},

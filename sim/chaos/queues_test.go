@@ -81,7 +81,7 @@ func (l *lab) directRow() {
 	l.on("direct", "direct.far", "far", "--binding", "over.there")
 	l.goes("direct", "direct.near", "direct.near")
 	l.goes("direct", "over.there", "direct.far")
-	l.rejected("publish", "-q", "direct", "-d", "1", "sockets needs a routing key")
+	l.rejected("publish", "-q", "direct", "-d", "1", "destinations, so the message needs a routing key")
 	l.rejected("publish", "-q", "direct", "-k", "direct.far", "-d", "1", "no socket of the queue matches the routing key")
 }
 

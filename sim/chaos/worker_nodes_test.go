@@ -292,7 +292,7 @@ func TestEveryKindOfFunctionRunsOnAWorkerNode(t *testing.T) {
 	if got := f.run("kinds.calls", `"shop.invoice"`, "finished").GetResult(); got != `"NotFound"` {
 		t.Errorf("a call outside the processor's permissions ended with %s", got)
 	}
-	if got := f.run("kinds.returns_step", `"shop.invoice"`, "failed").GetError(); !strings.Contains(got.GetMessage(), "lacks the permission RUN_TASK") {
+	if got := f.run("kinds.returns_step", `"shop.invoice"`, "failed").GetError(); !strings.Contains(got.GetMessage(), "is not allowed to run (permission RUN_TASK)") {
 		t.Errorf("a workflow outside the processor's permissions failed with %v", got)
 	}
 	if out := try(t, f.w, node.Address(), "", "ls", "secrets"); out.Code == 0 || !strings.Contains(out.Stderr, "authentication required") {

@@ -61,7 +61,7 @@ func TestReadBehindAPlaceThatIsNotThere(t *testing.T) {
 				far.Group = uint32(messages.Meta)
 			}
 			begin = time.Now()
-			if err := read(far); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "does not exist: the log of") || time.Since(begin) > 8*time.Second {
+			if err := read(far); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), ", but the log of") || time.Since(begin) > 8*time.Second {
 				t.Errorf("behind a place that is far ahead, after %v: %v", time.Since(begin), err)
 			}
 		})

@@ -267,7 +267,7 @@ func TestPlugForWhoseSakeMessagesWaitIsNotDeletedWithoutForce(t *testing.T) {
 	if _, err := s.Tasks.Submit(s.Within(), connect.NewRequest(&messages.RunRequest{Socket: "sample.add_two", ToGate: true, Named: map[string]string{"two": "2"}})); err != nil {
 		t.Fatal(err)
 	}
-	if err := remove("b", false); !apitest.IsKind(err, messages.Conflict) || !strings.Contains(err.Error(), "1 message at socket sample.add_two waiting forever") || !strings.Contains(err.Error(), "--force") {
+	if err := remove("b", false); !apitest.IsKind(err, messages.Conflict) || !strings.Contains(err.Error(), "1 message sent to function sample.add_two would wait forever") || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("the plug whose message waits: %v", err)
 	}
 	if err := remove("a", false); err != nil {

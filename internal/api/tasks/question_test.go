@@ -50,5 +50,5 @@ func TestQuestionIsTheEventsInput(t *testing.T) {
 	_, err := ask(id, "a", "")
 	s.refused(err, "not waiting for event a,")
 	_, err = ask(id, "b", "")
-	s.refused(err, "2 workflow parts are waiting for event b: 1.0, 1.1")
+	s.refused(err, "2 steps are waiting for event b, at these paths: 1.0, 1.1")
 }

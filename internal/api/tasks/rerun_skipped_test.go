@@ -115,7 +115,7 @@ func TestSkippedPartsDoNotRunImplicitly(t *testing.T) {
 	s.must(s.answer(other, "a", true))
 	second := s.rerun(&messages.RerunRequest{Id: first, From: "1", Data: apitest.Data(`7`)})
 	s.must(s.answer(second, "b", true))
-	if got := s.redrive(second, other); !strings.Contains(got[0].Error.GetReason(), "part 0 was skipped on purpose") || got[1].Error != nil {
+	if got := s.redrive(second, other); !strings.Contains(got[0].Error.GetReason(), "part 0, which a user chose to skip") || got[1].Error != nil {
 		t.Errorf("a redrive gives %v", got)
 	}
 	third := s.rerun(&messages.RerunRequest{Id: second})
@@ -224,7 +224,7 @@ func TestAValueThatNoPartWouldGetIsRefused(t *testing.T) {
 	s.must(err)
 	for from, taken := range map[string]bool{"root": false, "1": false, "2": false, "2.0": true, "3": true} {
 		_, err := s.steers.Rerun(t.Context(), connect.NewRequest(&messages.RerunRequest{Id: first, From: from, Data: apitest.Data(`7`)}))
-		if (err == nil) != taken || err != nil && !strings.Contains(err.Error(), "the input would be ignored") {
+		if (err == nil) != taken || err != nil && !strings.Contains(err.Error(), "the new input would be ignored") {
 			t.Errorf("from %s: %v", from, err)
 		}
 	}

@@ -89,7 +89,7 @@ func TestWorkflowKeepsEarlyAnswers(t *testing.T) {
 	w.Refuse(messages.Conflict, "workflow ls --waiting", answerOf("tree", "misspelled", "4", "4"))
 	w.Refuse(messages.Conflict, "workflow ls --waiting", answerOf("tree", "go", "", "4"))
 	w.Refuse(messages.Conflict, "workflow ls --waiting", &messages.Answer{Workflow: ID("tree").Bytes(), Event: "go", Id: "4", Path: "1"})
-	w.Refuse(messages.Invalid, "only a call of a @durable function", &messages.Steer{Workflow: ID("tree").Bytes(), Upgrade: true})
+	w.Refuse(messages.Invalid, "only workflows written as @durable functions", &messages.Steer{Workflow: ID("tree").Bytes(), Upgrade: true})
 
 	w.Ok(step)
 	want(t, "result", string(w.Is("tree", IsFinished).Result), "[1,2]")

@@ -83,7 +83,7 @@ func TestRerunRepeatsOnlyTheRequestsThatDidNotSucceed(t *testing.T) {
 	w.suspend(w.turn("f", "1 boom"), sends(cancelOf(5, 3))) // as a task group does
 	w.Ok(third)
 	w.raise(w.turn("f", "3 cancelled"), 1)
-	w.Refuse(messages.Conflict, "children are still in progress", rerunOf("f", "g", 0))
+	w.Refuse(messages.Conflict, "calls that this call started are still in progress", rerunOf("f", "g", 0))
 
 	w.Ok(w.child("f", 4))
 	w.Do(rerunOf("f", "g", 0))
@@ -102,7 +102,7 @@ func TestRerunAfterCompensationNeedsATurn(t *testing.T) {
 	w.suspend(w.turn("f", "1 boom"), sends(submit(2, "A")))
 	w.Ok(w.child("f", 2))
 	w.raise(w.turn("f", `2 "done"`), 1)
-	w.Refuse(messages.Conflict, "submitted calls after its failure or cancellation (in turn 3)", rerunOf("f", "g", 0))
+	w.Refuse(messages.Conflict, "after the function failed or was cancelled, it made more calls (in turn 3)", rerunOf("f", "g", 0))
 
 	w.Do(rerunOf("f", "g", 2))
 	want(t, "turn", w.turn("g", "go 1").Turn.Turn.Number, 2)

@@ -35,7 +35,7 @@ func TestRedriveToARemovedGateIsRejected(t *testing.T) {
 	w := Gated(t)
 	w.Runs("E", "e", "1")
 	w.Link("G RESULT S") // removes the plugs from E and F
-	refusesToRedrive(w, latestDead(w).Id, messages.Conflict, "socket mod.S no longer combines arguments from several sources")
+	refusesToRedrive(w, latestDead(w).Id, messages.Conflict, "function mod.S now needs all its arguments in one message")
 
 	w.Link(Adder)
 	if r := w.Do(&messages.RedriveDead{Ids: [][]byte{latestDead(w).Id}}).Reply.GetReplies().Replies[0]; r.Error != nil {

@@ -104,7 +104,7 @@ func TestPublishThatGoesNowhereIsRefused(t *testing.T) {
 	w.Refuse(messages.Invalid, "needs a routing key", PublishOf("p", ""))
 	w.Refuse(messages.Invalid, "word 2", PublishOf("p", "a..b"))
 	w.Queue("direct", "A", "B")
-	w.Refuse(messages.Invalid, "sockets needs a routing key", PublishOf("p", ""))
+	w.Refuse(messages.Invalid, "destinations, so the message needs a routing key", PublishOf("p", ""))
 	w.Queue("fanout")
 	w.Refuse(messages.NotFound, "no sockets", PublishOf("p", ""))
 	w.Queue("fanout", "A")

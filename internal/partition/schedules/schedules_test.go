@@ -41,8 +41,8 @@ func TestTickMakesOneCallWithItsNominalTime(t *testing.T) {
 	if c.Tick != AMomentAgo+Second || c.Owner != "ada" || string(c.Tracking) != string(c.Id) || c.Events[0].Note == "" {
 		t.Errorf("the tick made %v", c)
 	}
-	w.Refuse(messages.Conflict, "already fired", fire)
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+1))
+	w.Refuse(messages.Conflict, "already advanced", fire)
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+1))
 	w.Refuse(messages.Invalid, "not due yet", tickAt(w, AMomentAgo+2*Second))
 	if s := scheduleOf(w); s.Calls != 1 || s.Last != AMomentAgo+Second {
 		t.Errorf("the schedule stands at %v", s)
@@ -55,7 +55,7 @@ func TestChangedScheduleRefusesTicksOfTheOldOne(t *testing.T) {
 	old := tickAt(w, AMomentAgo+Second)
 	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Interval = 2 * Second })
 	w.Refuse(messages.Conflict, "has changed", old)
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+3*Second)) // earlier ticks do not count as missed
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+3*Second)) // earlier ticks do not count as missed
 	w.Later(2 * Second)
 	w.Do(tickAt(w, AMomentAgo+5*Second))
 	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Interval = 2 * Second; c.Wait = true })
@@ -68,9 +68,9 @@ func TestPausedScheduleMakesNoTicks(t *testing.T) {
 	w := scheduled(t)
 	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.On = false })
 	w.Later(5 * Second)
-	w.Refuse(messages.Conflict, "is not running", tickAt(w, AMomentAgo+Second))
+	w.Refuse(messages.Conflict, "is paused or disabled", tickAt(w, AMomentAgo+Second))
 	w.Socket("S", everySecond)
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+4*Second))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+4*Second))
 	w.Later(Second)
 	w.Do(tickAt(w, AMomentAgo+6*Second))
 }
@@ -131,7 +131,7 @@ func TestTickWithInvalidArgumentsIsSkipped(t *testing.T) {
 	if s := scheduleOf(w); s.Calls != 0 || s.Skipped != 1 || s.Last != AMomentAgo+Second || s.Reason != wrong.Misfit {
 		t.Errorf("the schedule stands at %v", s)
 	}
-	w.Refuse(messages.Conflict, "already fired", wrong)
+	w.Refuse(messages.Conflict, "already advanced", wrong)
 	w.Do(tickAt(w, AMomentAgo+2*Second))
 	if s := scheduleOf(w); s.Calls != 1 || s.Skipped != 1 || s.Reason != "" {
 		t.Errorf("the schedule stands at %v", s)
@@ -151,15 +151,15 @@ func TestTicksSkippedByAClockJumpFireOnce(t *testing.T) {
 	w.Do(ahead)
 	w.Do(tickAt(w, AMomentAgo+day+Second))
 	w.Do(tickAt(w, AMomentAgo+2*Second))
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+2*Second))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+2*Second))
 	late := tickAt(w, AMomentAgo+5*Second)
 	late.Missed = 2
 	w.Do(late)
 	if s := scheduleOf(w); s.Calls != 5 || s.Skipped != 24*3600-2-2 || s.Last != AMomentAgo+day+Second {
 		t.Errorf("the schedule stands at %v", s)
 	}
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+day))
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+day+Second))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+day))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+day+Second))
 	w.Do(tickAt(w, AMomentAgo+day+2*Second))
 }
 
@@ -170,7 +170,7 @@ func TestScheduleBeginsByTheRightClock(t *testing.T) {
 	const day = 24 * 3600 * Second
 	w.Later(day)
 	w.Socket("S", everySecond)
-	w.Refuse(messages.Conflict, "already fired", tickAt(w, AMomentAgo+2*Second))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+2*Second))
 	begin := tickAt(w, 0)
 	begin.Begins = AMomentAgo + Second
 	w.Do(begin)

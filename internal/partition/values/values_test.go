@@ -93,8 +93,8 @@ func TestChunkThatDoesNotFitItsValueIsRefused(t *testing.T) {
 	w := NewWorld(t)
 	text := LargeText("a")
 	for reason, change := range map[string]func(*messages.PutChunk){
-		"invalid chunk index": func(c *messages.PutChunk) { c.Index = 4 },
-		"or value size":       func(c *messages.PutChunk) { c.Hash = c.Hash[1:] },
+		"the chunk index":     func(c *messages.PutChunk) { c.Index = 4 },
+		"hash or total size ": func(c *messages.PutChunk) { c.Hash = c.Hash[1:] },
 		"(limit ":             func(c *messages.PutChunk) { c.Size = messages.MaxValue + 1 },
 		"must have":           func(c *messages.PutChunk) { c.Data = nil },
 		"must have 13107":     func(c *messages.PutChunk) { c.Index = 1; c.Data = append(c.Data, 'x') },

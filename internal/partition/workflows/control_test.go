@@ -79,7 +79,7 @@ func TestAnswersAreForOneEvent(t *testing.T) {
 	w.Do(WorkflowOf(t, "run", `{"pipeline":[{"map":{"event":"approved","gives":"answer"}},{"event":"paid"}]}`, `["a","b"]`))
 	run := ID("run").Bytes()
 	w.Waits("run", "waiting for an answer to approved; 0 steps ended, 2 running")
-	w.Refuse(messages.Conflict, "2 workflow parts are waiting for event approved: 0.0, 0.1", &messages.Answer{Workflow: run, Event: "approved"})
+	w.Refuse(messages.Conflict, "2 steps are waiting for event approved, at these paths: 0.0, 0.1", &messages.Answer{Workflow: run, Event: "approved"})
 	w.Refuse(messages.Conflict, "it does not wait for paid now, but for approved", &messages.Answer{Workflow: run, Event: "paid"})
 	w.Do(&messages.Answer{Workflow: run, Event: "approved", Path: "0.1", Value: []byte("1")})
 	w.Do(&messages.Answer{Workflow: run, Event: "approved"})

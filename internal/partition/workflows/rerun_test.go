@@ -103,7 +103,7 @@ func TestReturnedWorkflowIsRerunOnce(t *testing.T) {
 	p.run(Starts(p.Do(&messages.RedriveDead{Ids: [][]byte{ID("call").Bytes()}})))
 	m := WorkflowOf(t, "second", tree, "")
 	m.Rerun, m.Once = &messages.Rerun{Of: p.Get("call").Workflow}, true
-	p.Refuse(messages.Conflict, "would repeat work", m)
+	p.Refuse(messages.Conflict, "would run the same steps twice", m)
 }
 
 func TestTheFailureOfAnAnswerHasThePathOfItsStep(t *testing.T) {

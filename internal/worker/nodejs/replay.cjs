@@ -101,7 +101,7 @@ class Coroutine {
     const { deadline = 0 } = turn;
     if (deadline === this.deadline() || deadline < 0 || anyDeadline) return;
     const [now, then] = [this.deadline(), deadline].map((time) => (time ? `${(time - turn.time) / 1e6} s` : 'none'));
-    throw this.mismatch(String(timers.next()?.site ?? ''), `the time until the next timer is ${now} during replay, but was ${then} in the original run`);
+    throw this.mismatch(String(timers.next()?.site ?? ''), `a sleep or timeout changed when the function was resumed: the time left is ${now}, but was ${then} in the original run`);
   }
 
   /** @param {Turn} turn */

@@ -150,7 +150,7 @@ class Shared:
         tree = self.tree(1)
         self.assertRaisesRegex(Refused, r"files.values\(\)", socket("echo").map, tree)
         (tree / "a/loop").symlink_to(tree)
-        self.assertRaisesRegex(Refused, "symbolic link to a directory that contains it", socket("echo"), tree)
+        self.assertRaisesRegex(Refused, "symbolic link to one of its own parent directories", socket("echo"), tree)
 
 
 class Local(Shared, unittest.TestCase):

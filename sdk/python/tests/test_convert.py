@@ -71,5 +71,5 @@ class Convert(unittest.TestCase):
     def test_a_conversion_error_has_its_path(self):
         with self.assertRaisesRegex(ValueError, r"^argument it.lines\[0\].size is not a valid Size"):
             arrives({"lines": [{"price": 1, "size": "xl"}]}, Order)
-        with self.assertRaisesRegex(ValueError, "^argument it is not a valid Order: expected an object with the dataclass's fields, got int"):
+        with self.assertRaisesRegex(ValueError, "^argument it is not a valid Order: expected a dict of the dataclass's fields, got int"):
             arrives(5, Order)

@@ -112,7 +112,7 @@ class Proxies(WithFakeNode):
             for enqueue in BOTH:
                 enqueue(1)
             endpoint = _client.Endpoint("https://flow.test", {})
-        self.assertRaisesRegex(ConnectionError, "tunnel with status 407", endpoint.connect, WAIT)
+        self.assertRaisesRegex(ConnectionError, "refused to connect to the node: status 407", endpoint.connect, WAIT)
         seen = [(path, headers["Host"], headers["Proxy-Authorization"]) for path, headers, _ in self.node.requests]
         self.assertEqual(
             seen, [("http://flow.test:7460/prefix/flow.v1.Tasks/Submit", "flow.test:7460", "Basic YW5uOnBAc3M=")] * 2 + [("flow.test:443", "flow.test:443", "Basic YW5uOnBAc3M=")]

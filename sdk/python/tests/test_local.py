@@ -172,7 +172,7 @@ class Trees(unittest.TestCase):
     def test_an_invalid_part_is_rejected(self):
         with testing.local(FUNCTIONS), self.assertRaisesRegex(Refused, r"socket.step\(…\)"):
             pipeline([Socket("do_something")("ran already")])
-        with self.assertRaisesRegex(TypeError, "not been sent"):
+        with self.assertRaisesRegex(TypeError, "not been submitted"):
             list(pipeline([]))
 
 
@@ -242,7 +242,7 @@ class Calls(unittest.TestCase):
 
         self.assertIs(task(clean), clean)
         self.assertIs(task(retries=3, retry_delay="60s", no_retry=[ValueError])(clean), clean)
-        with self.assertRaisesRegex(Refused, "outside a running call"):
+        with self.assertRaisesRegex(Refused, "only works in a function that Flow is running"):
             this_call()
 
     def test_a_task_has_the_methods_of_its_socket(self):
@@ -272,7 +272,7 @@ class Calls(unittest.TestCase):
             self.assertEqual(Socket(sample.do_this)("x"), "stand-in")
 
     def test_result_keys_must_be_strings(self):
-        with testing.local({"count": lambda: [dataclasses.make_dataclass("Count", ["by"])({2026: 1})]}), self.assertRaisesRegex(RemoteError, "has the key 2026") as caught:
+        with testing.local({"count": lambda: [dataclasses.make_dataclass("Count", ["by"])({2026: 1})]}), self.assertRaisesRegex(RemoteError, "dict with the key 2026") as caught:
             Socket("count")()
         self.assertEqual(caught.exception.type, "bad_result")
 
@@ -323,7 +323,7 @@ class Calls(unittest.TestCase):
 
     def test_an_unused_stand_in_is_reported(self):
         name = "pyfi.processors.sample.do_this"
-        with self.assertRaisesRegex(Refused, "to mock a function, use the first argument"), testing.local(sample, {name: lambda _: 1}):
+        with self.assertRaisesRegex(Refused, "to mock a function, pass the mock in the first argument"), testing.local(sample, {name: lambda _: 1}):
             pass
         with self.assertRaisesRegex(Refused, "Refusal"), testing.local(sample, events={"ok": ValueError("no")}):
             pass
@@ -340,7 +340,7 @@ class Calls(unittest.TestCase):
         with testing.local(FUNCTIONS):
             sent = Socket("emit_one").options(key=17)
             self.assertEqual((sent._options["key"], _time.seconds(timedelta(minutes=1))), ("17", 60))
-            with self.assertRaisesRegex(Refused, "event name first"):
+            with self.assertRaisesRegex(Refused, "first argument of answer.. must be the event's name"):
                 sent.submit(1).answer(True)
 
     def test_a_stream_keeps_order_and_bounds(self):

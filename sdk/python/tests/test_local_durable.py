@@ -235,7 +235,7 @@ class Local(unittest.TestCase):
         with self.assertRaises(testing.Stalled) as stalled:
             self.run_durable(changing)
         self.assertEqual(str(stalled.exception), f"app.f: turn 1, test_local_durable.py:{line}: app.record has other arguments than recorded: now [1], before [0]")
-        self.assertRaisesRegex(testing.Stalled, f"py:{line + 3}: the time until the next timer is 4 s during replay, but was 3 s in the original run", self.run_durable, sleepy)
+        self.assertRaisesRegex(testing.Stalled, f"py:{line + 3}: a sleep or timeout changed when the function was resumed: the time left is 4 s, but was 3 s in the original run", self.run_durable, sleepy)
         self.assertEqual(self.recorded, [])
 
     def test_blocking_io_is_reported(self):
@@ -258,7 +258,7 @@ class Local(unittest.TestCase):
             "cannot set a checkpoint": lambda: this_call().checkpoint(1),
             "only available in a method of an @actor": lambda: this_call().delete_state(),
             "was not awaited": lambda: record.submit(1),
-            "must return the value": lambda: continue_as_new() and None,
+            "its result was not returned": lambda: continue_as_new() and None,
         }
 
         async def make(expected):
@@ -269,7 +269,7 @@ class Local(unittest.TestCase):
                 self.assertRaisesRegex(RemoteError, expected, self.run_durable, make, expected)
         self.assertRaisesRegex(Refused, "only available in a @durable function", continue_as_new)
         self.assertRaisesRegex(TypeError, "only a @durable function can await", asyncio.run, sleep_plainly())
-        self.assertRaisesRegex(TypeError, "set it on the tasks", durable, retries=3)
+        self.assertRaisesRegex(TypeError, "configure retries on the @task functions", durable, retries=3)
         self.assertRaisesRegex(AttributeError, "has no method balance", getattr, self.ada, "balance")
 
     def test_an_async_test_can_await_a_durable_call(self):

@@ -223,7 +223,7 @@ class Node(unittest.TestCase):
 
     def test_a_call_can_be_left_and_cancelled(self):
         call = sample("sleep_for").submit(600)
-        with self.assertRaisesRegex(Timeout, "was not cancelled"):
+        with self.assertRaisesRegex(Timeout, "does not cancel the call"):
             call.get(0.01)
         self.assertEqual(call.cancel("enough"), "cancelled")
         with self.assertRaisesRegex(Cancelled, "cancelled by .*: enough"):
@@ -335,7 +335,7 @@ class Node(unittest.TestCase):
 
     def test_waiting_for_an_event_ends_with_the_workflow(self):
         sent = pipeline([event("first"), event("second")]).submit(1)
-        self.assertRaisesRegex(TimeoutError, "has not reached the event second", sent.wait_for, "second", "20ms")
+        self.assertRaisesRegex(TimeoutError, "is not waiting for the event second yet", sent.wait_for, "second", "20ms")
         sent.wait_for("first")
         self.assertEqual(sent.question("first"), 1)
         sent.refuse("first", "too late")
@@ -388,7 +388,7 @@ class Node(unittest.TestCase):
         subprocess.run([str(BIN / "flowcli"), "workflow", "save", "-"], input=tree, text=True, check=True, capture_output=True)
         sent = Socket("asks").submit(1)
         sent.wait_for("approved")
-        self.assertRaisesRegex(Timeout, r"was not cancelled \(waiting for an answer to approved", sent.get, 0.05)
+        self.assertRaisesRegex(Timeout, r"s \(waiting for an answer to approved.*does not cancel the call", sent.get, 0.05)
         sent.refuse("approved", "too late")
         self.assertEqual(sent.exception(60).message, "too late")
         again = sent.rerun()
@@ -405,7 +405,7 @@ class Node(unittest.TestCase):
         until_two_wait(sent)
         self.assertRegex(sent.tree(), f"1.1.1 +waits for an answer: flowcli workflow answer {sent.id} approved --path 1.1.1")
         self.assertEqual((sent.logs("0"), sent.logs("1.0")), ("", "[1.0.0] pen\n"))
-        self.assertRaisesRegex(ValueError, "2 workflow parts are waiting for event approved", sent.answer, "approved")
+        self.assertRaisesRegex(ValueError, "2 steps are waiting for event approved", sent.answer, "approved")
         sent.refuse("approved", "no", path="1.1.1")
         self.assertEqual(sent.exception(60).message, "no")
         again = sent.rerun()

@@ -72,7 +72,7 @@ class Waiting(WithFakeNode):
                 with one_request():
                     slow, large, quick = (f.submit(value) for value in ("slow", "large", 3))
                 self.assertEqual((get(quick), get(large)), (3, "large"))
-                self.assertRaisesRegex(Timeout, "was not cancelled", slow.get, 0.01)
+                self.assertRaisesRegex(Timeout, "does not cancel the call", slow.get, 0.01)
                 self.node.release()
                 self.assertEqual(get(slow), "slow")
                 with one_request():
