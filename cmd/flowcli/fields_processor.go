@@ -47,7 +47,7 @@ var processorFields = []field{
 	{path: "processor.timelimit", long: "timelimit", form: asSeconds, usage: "time limit for each attempt, in seconds or with a unit; 0 means no limit"},
 	{path: "processor.ratelimit", long: "ratelimit", usage: "maximum call rate, such as 10/s, 100/m or 1000/h; 0 means no limit"},
 	{path: "processor.branch", long: "branch", short: "br", usage: "git branch (default the repository's default branch)"},
-	{path: "processor.commit", long: "commit", short: "c", usage: "git commit to run (-c with a number of up to 3 digits, such as -c 4, means --concurrency)"},
+	{path: "processor.commit", long: "commit", short: "c", usage: "git commit to run. -c is also short for --concurrency: a number of up to 3 digits, as in -c 4, sets that instead"},
 	{path: "processor.gittag", long: "gittag", usage: "git tag"},
 	{path: "processor.modulepath", long: "modulepath", short: "mp", usage: "path of the module's file in the repository"},
 	{path: "requested_status", long: "requested-status", short: "rs", form: asChoice, choices: []string{"running", "paused", "stopped"},

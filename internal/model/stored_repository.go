@@ -125,7 +125,7 @@ func (c *change) storeCommit(m *messages.StoreCommit) *messages.Error {
 	case r == nil && commit.Parent != "":
 		return noRepository(op, m.Repository)
 	case r == nil && len(processorsUsing(c, m.Repository)) > 0: // for an earlier release, this was the address of an SSH host
-		return messages.Errorf(messages.Conflict, op, address, "name conflict: this name already refers to an external git repository that deployed code uses").WithHint("choose another name")
+		return messages.Errorf(messages.Conflict, op, address, "name conflict: an external git repository with this name is already in use").WithHint("choose another name")
 	case r != nil && commit.Parent == "":
 		return messages.Errorf(messages.Conflict, op, address, "a repository with this name already exists").WithHint("choose another name, or edit the existing code")
 	case commit.Parent != r.GetHead() && !plant.On(plant.CommitIgnoresParent):

@@ -18,7 +18,7 @@ func storedAddress(name string) address {
 // fill adds the new commits of a stored repository to its mirror.
 func (m *mirror) fill(ctx context.Context) error {
 	if m.read == nil {
-		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "the code is stored on the Flow nodes and cannot be read directly from here; to get a copy, use `flowcli repository export`")
+		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "the code is stored in Flow, so it cannot be fetched with git; to get a copy, use `flowcli repository export`")
 	}
 	known := ""
 	if r, err := m.repo.Reference(defaultReference, true); err == nil {

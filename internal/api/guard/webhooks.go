@@ -24,6 +24,6 @@ func (g *Guard) AllowSigningSecret(ctx context.Context, processor *messages.Obje
 			p.account(view, processor.Owner, processor.OwnedSince()).mayOn(view, secret, access.ReadSecret) {
 			return nil
 		}
-		return messages.Errorf(messages.Denied, "use", "secret "+name, "permission denied: user %s owns processor %s, and so needs the permission %s on this secret", processor.Owner, processor.Name, access.ReadSecret)
+		return messages.Errorf(messages.Denied, "use", "secret "+name, "permission denied: user %s (the owner of processor %s) needs the permission %s on this secret", processor.Owner, processor.Name, access.ReadSecret)
 	})
 }
