@@ -30,7 +30,7 @@ func (r *Router) led(group messages.GroupID) (Group, error) {
 	if leader == r.config.Self {
 		return g, nil
 	}
-	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node is not the leader for the requested data (%s); try again", group.Name())
+	not := messages.Errorf(messages.NotLeader, "ask node", string(r.config.Self), "this node is not the leader of %s", group.Name())
 	not.Leader = leader
 	return nil, not
 }

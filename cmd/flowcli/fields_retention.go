@@ -11,9 +11,9 @@ func retentionFields(spec, parent string) []field {
 	}
 	return []field{
 		{path: spec + ".keep_age", long: "keep-age", form: asSeconds, usage: "how long to retain successful and cancelled calls, in seconds or with a unit; 0 uses " + otherwise("7 days")},
-		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "how many successful and cancelled calls to retain per socket (NUMBER of each); 0 uses " + otherwise("1,000,000")},
+		{path: spec + ".keep_calls", long: "keep-calls", form: asCount, usage: "how many successful and cancelled calls to retain per socket; the two states are counted separately; 0 uses " + otherwise("1,000,000")},
 		{path: spec + ".dead_age", long: "dead-age", form: asSeconds, usage: "how long to retain failed and expired calls, in seconds or with a unit; 0 uses " + otherwise("30 days")},
-		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "how many failed and expired calls to retain per socket (NUMBER of each); 0 uses " + otherwise("100,000")},
+		{path: spec + ".dead_calls", long: "dead-calls", form: asCount, usage: "how many failed and expired calls to retain per socket; the two states are counted separately; 0 uses " + otherwise("100,000")},
 	}
 }
 

@@ -205,7 +205,7 @@ func TestRemovedFunctionRemainsWhileCallsArePinned(t *testing.T) {
 	s.Functions, s.Commit = slices.Delete(s.Functions, 2, 3), strings.Repeat("b", 40)
 	s.expect("Objects/Control", `{"processor": "shop", "action": "restart"}`, 200)
 	s.expect("Tasks/Submit", `{"socket": "shop.export", "data": "1"}`, 400, "removed from the code")
-	s.expect("Objects/Delete", `{"kind": "KIND_SOCKET", "name": "shop.export"}`, 400, "1 call still running")
+	s.expect("Objects/Delete", `{"kind": "KIND_SOCKET", "name": "shop.export"}`, 400, "1 call in progress")
 	s.expect("Tasks/CancelCall", fmt.Sprintf(`{"id": %q, "force": true}`, id), 200, `"state":"cancelled"`)
 	s.expect("Objects/Delete", `{"kind": "KIND_SOCKET", "name": "shop.export"}`, 200)
 }
@@ -228,7 +228,7 @@ func TestDurableCallIsAnsweredByPathAndRerun(t *testing.T) {
 	id = s.suspended()
 	s.expect("Workflows/Answer", fmt.Sprintf(`{"id": %q, "event": "approved", "refuse": true}`, id), 200)
 	s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, id), 200, `"state":"failed"`)
-	s.expect("Workflows/Rerun", fmt.Sprintf(`{"id": %q, "from": "root"}`, id), 400, "turns")
+	s.expect("Workflows/Rerun", fmt.Sprintf(`{"id": %q, "from": "root"}`, id), 400, "turn numbers")
 	again := s.expect("Workflows/Rerun", fmt.Sprintf(`{"id": %q, "from_turn": 1}`, id), 200)["id"]
 	s.expect("Journals/Get", fmt.Sprintf(`{"id": %q}`, again), 200, id)
 }

@@ -62,9 +62,9 @@ func TestAddedPartitionIsUsedOnlyAfterItIsOpened(t *testing.T) {
 		t.Fatalf("%d of %d groups are in use, and partition 3 got %v", len(GroupsInUse(w.state)), len(Groups(w.state)), w.sent(3))
 	}
 
-	w.refused(w.opening(4), messages.Conflict, "in order")
+	w.refused(w.opening(4), messages.Conflict, "out of order")
 	w.do(w.opening(3))
-	w.refused(w.opening(3), messages.Conflict, "in order")
+	w.refused(w.opening(3), messages.Conflict, "out of order")
 	sent := w.sent(3)
 	if len(sent) != 2 || sent[0].(*messages.SetFeatureLevel).Level != messages.LevelZones || sent[1].(*messages.ConfigureSocket).Socket != messages.WorkflowSocket {
 		t.Errorf("the opened partition got %v", sent)

@@ -53,7 +53,7 @@ func TestReadBehindAPlaceThatIsNotThere(t *testing.T) {
 				t.Errorf("behind a place that is there: %v", err)
 			}
 			begin := time.Now()
-			if err := read(&messages.Position{Group: 99, Index: 1}); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "group 99") || time.Since(begin) > time.Second {
+			if err := read(&messages.Position{Group: 99, Index: 1}); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "partition 99") || time.Since(begin) > time.Second {
 				t.Errorf("behind a place in no group, after %v: %v", time.Since(begin), err)
 			}
 			far := &messages.Position{Group: uint32(group), Index: 1 << 40}

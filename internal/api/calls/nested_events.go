@@ -29,7 +29,7 @@ const MostNamed = 10
 // Several returns the error for a request that matches more than one event. named lists the events
 // that the caller may see.
 func Several(op, subject string, meant []InnerEvent, named string) error {
-	return messages.Errorf(messages.Conflict, op, subject, "cannot tell which part you mean, because %d workflow parts are waiting for event %s: %s", len(meant), meant[0].Event, named).
+	return messages.Errorf(messages.Conflict, op, subject, "%d steps are waiting for event %s, at these paths: %s", len(meant), meant[0].Event, named).
 		WithHint("choose one with --path (API field: path)")
 }
 

@@ -95,7 +95,7 @@ func ReadID(ctx *apply.Context, b []byte, count int) (messages.CallID, *messages
 	case id.Partition() != ctx.Group:
 		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "internal error: the call belongs to partition %d, but was sent to partition %d", id.Partition(), ctx.Group)
 	case id.Index()+count > 1<<16:
-		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "internal error: cannot assign IDs to the %d calls of the batch", count)
+		return id, messages.Errorf(messages.Invalid, OpRun, id.String(), "invalid first ID for the batch: it leaves no room for %d consecutive IDs", count)
 	}
 	return id, nil
 }
