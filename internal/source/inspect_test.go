@@ -171,6 +171,6 @@ del gone
 	}
 	for _, module := range []string{"out", "round"} {
 		_, _, err := s.Inspect(context.Background(), r.processor(module))
-		refused(t, err, messages.Invalid, module+".py is a link to")
+		refused(t, err, messages.Invalid, module+".py is a symbolic link to")
 	}
 }
