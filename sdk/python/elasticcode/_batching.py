@@ -41,9 +41,7 @@ def batched(*, size: int = 32, wait: float | str | timedelta = "10ms") -> Callab
         @functools.wraps(function, assigned=("__module__", "__name__", "__qualname__", "__doc__"))
         async def call(item: Any) -> Any:
             if (running := _scope.current.get()) is not None and running.durable:
-                raise Refused(
-                    "a durable function cannot await a @batched function; call the @batched function from an ordinary task, and submit that task instead"
-                )
+                raise Refused("a durable function cannot await a @batched function; call the @batched function from an ordinary task, and submit that task instead")
             if not hasattr(thread, "batcher") or thread.batcher.loop is not asyncio.get_running_loop():
                 thread.batcher = _Batcher(function, size, delay)
             return await thread.batcher.add(item)

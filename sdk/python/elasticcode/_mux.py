@@ -99,7 +99,9 @@ class Mux:
     def block(self, signal: Signal, timeout: float | None) -> bool:
         """Waits for a signal, and reports whether it came in time."""
         if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
-            raise Refused("cannot wait for a result inside a log handler or finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting")
+            raise Refused(
+                "cannot wait for a result inside a log handler or finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting"
+            )
         if not self.threadless:
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
@@ -157,7 +159,9 @@ class Mux:
                     group, index = self.outbox.add(network, request, data, size, parent, owner)
                     break
                 if asyncio._get_running_loop() is not None:
-                    raise Full(f"too many unsent calls (limit {_outbox.MAX_CALLS} calls or {_outbox.MAX_BYTES >> 20} MiB); await some results first, or use aenqueue(), which waits until there is room")
+                    raise Full(
+                        f"too many unsent calls (limit {_outbox.MAX_CALLS} calls or {_outbox.MAX_BYTES >> 20} MiB); await some results first, or use aenqueue(), which waits until there is room"
+                    )
                 signal = Signal()
                 self.outbox.on_progress.append(signal)
             self._block_lending(signal, None)

@@ -137,7 +137,9 @@ class Transaction:
             what = "submitted a call" if self.requests else "set a reminder" if self.reminders else "changed the actor's state"
             raise Rejected(f"the method is @readonly, but it {what}; remove @readonly to allow this", "read_only")
         if len(self.requests) > MAX_REQUESTS:
-            raise Rejected(f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable")
+            raise Rejected(
+                f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable"
+            )
         if self.requests:
             if (size := sum(map(Request.size, self.requests))) > MAX_VALUE:
                 raise Rejected(f"the arguments of the submitted calls are too large: {size} bytes of JSON (limit {MAX_VALUE})")

@@ -88,7 +88,9 @@ class Uploads(_codec.Encoder):
 def _outputs() -> Any:
     outputs = getattr(sys.modules.get("flow_runner"), "current_outputs", lambda: None)()
     if outputs is None:
-        raise Refused("cannot store the data: no call is running in this process. Store data from the function's own process, before the function returns. If you already do, upgrade the node")
+        raise Refused(
+            "cannot store the data: no call is running in this process. Store data from the function's own process, before the function returns. If you already do, upgrade the node"
+        )
     return outputs
 
 

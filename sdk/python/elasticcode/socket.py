@@ -350,7 +350,9 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
         return Tree({**with_expressions(self._step((self._actor_id, *a), k)), "input": False})
 
     def step(self, *a: Any, **k: Any) -> Tree[Any]:
-        raise Refused(f"step() cannot be used on an actor. To call this actor in a workflow, use step_without_input(…). To call the actor whose ID the previous step returns, use Socket({self.name!r}).step(…)")
+        raise Refused(
+            f"step() cannot be used on an actor. To call this actor in a workflow, use step_without_input(…). To call the actor whose ID the previous step returns, use Socket({self.name!r}).step(…)"
+        )
 
     p = step
 

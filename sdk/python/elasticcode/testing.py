@@ -507,9 +507,7 @@ def local(functions: _Functions | Iterable[_Functions], events: Mapping[str, Any
         if isinstance(answer, BaseException):
             raise Refused(f"events[{name!r}] cannot be an exception; to simulate a rejected approval, pass testing.Refusal({str(answer)!r})")
         if callable(answer):
-            raise Refused(
-                f"events[{name!r}] cannot be a function; to mock a function, pass the mock in the first argument: testing.local([module, {{{name!r}: …}}])"
-            )
+            raise Refused(f"events[{name!r}] cannot be a function; to mock a function, pass the mock in the first argument: testing.local([module, {{{name!r}: …}}])")
     here = Local(_by_socket(functions), events or {})
     before = _client.use(here)
     try:

@@ -235,7 +235,12 @@ class Local(unittest.TestCase):
         with self.assertRaises(testing.Stalled) as stalled:
             self.run_durable(changing)
         self.assertEqual(str(stalled.exception), f"app.f: turn 1, test_local_durable.py:{line}: app.record has other arguments than recorded: now [1], before [0]")
-        self.assertRaisesRegex(testing.Stalled, f"py:{line + 3}: a sleep or timeout changed when the function was resumed: the time left is 4 s, but was 3 s in the original run", self.run_durable, sleepy)
+        self.assertRaisesRegex(
+            testing.Stalled,
+            f"py:{line + 3}: a sleep or timeout changed when the function was resumed: the time left is 4 s, but was 3 s in the original run",
+            self.run_durable,
+            sleepy,
+        )
         self.assertEqual(self.recorded, [])
 
     def test_blocking_io_is_reported(self):
