@@ -162,7 +162,7 @@ func (l *lab) neverFitsRow() {
 	l.on("narrow", "narrow.far", "far")
 	const data, reason = "12345678901", "bytes (limit 10)"
 	l.rejected("task", "run", "-s", "narrow.near", "-d", data, "--wait-for-room", reason)
-	l.rejected("publish", "-q", "narrow", "-d", data, "--wait-for-room", "limited to 10")
+	l.rejected("publish", "-q", "narrow", "-d", data, "--wait-for-room", reason)
 	if got := l.cli("task", "run", "-s", "narrow.far", "-d", data[:10]); strings.TrimSpace(got) != data[:10] {
 		l.t.Errorf("what fits gives %q", got)
 	}
