@@ -165,7 +165,7 @@ func (g *guard) LastIndex() (index uint64, err error) {
 func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	err := g.read(index, l)
 	if err != nil && inLoop() {
-		g.breaks(fmt.Errorf("cannot read log entry %d to apply it: %w", index, err))
+		_ = g.breaks(fmt.Errorf("cannot read log entry %d to apply it: %w", index, err))
 		runtime.Goexit()
 	}
 	return err

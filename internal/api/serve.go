@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -66,7 +67,9 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Log
 		logger.Warn("closing connections whose clients did not read their responses before shutdown", "waited", connections.StopTimeout)
 		err = server.Close()
 	}
-	<-served // http.ErrServerClosed
+	if failed := <-served; !errors.Is(failed, http.ErrServerClosed) {
+		err = errors.Join(err, failed)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot stop API on %s: %w", listener.Addr(), err)
 	}

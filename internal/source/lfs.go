@@ -72,7 +72,7 @@ func (l lfs) fill(ctx context.Context, dir string, pointers []pointer, say func(
 		missing = missing[len(batch):]
 		err := errors.New("a Git LFS file is missing from the repository's lfs/objects directory; run git lfs fetch in that repository")
 		if l.address.stored != "" {
-			err = errors.New("Git LFS is not supported for code that is stored in Flow itself; deploy from a git server instead")
+			err = errors.New("code that is stored in Flow itself cannot use Git LFS; deploy from a git server instead")
 		} else if l.address.path == "" {
 			err = l.fetch(ctx, dir, batch, say)
 		}

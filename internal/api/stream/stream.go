@@ -56,7 +56,7 @@ func (s *Service) Stream(ctx context.Context, stream *connect.BidiStream[message
 	defer cancel(nil)
 	in := &incoming{Service: s, header: stream.RequestHeader(), answers: newWriter(stream, cancel), crew: pool.New(maxIdle), places: make(chan struct{}, MaxInFlight)}
 	in.left = func() { <-in.places }
-	defer in.answers.end()
+	defer func() { _ = in.answers.end() }()
 	defer in.crew.Stop()
 	defer cancel(nil) // the client is gone, or has all its answers: nobody waits for the rest
 	for {
