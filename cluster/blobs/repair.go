@@ -13,7 +13,7 @@ var (
 	// errBlocked means that a blob is lost, or that no server has space for it. Either can change
 	// without a change to the partition, so repair is tried again after maxRest.
 	errBlocked = errors.New("cannot replace the missing copies of some blobs: the blobs are lost, or no server has space for them")
-	// errUnreferenced makes repair recheck a blob that will soon be dropped or referenced.
+	// errUnreferenced causes repair to recheck a blob that will soon be dropped or referenced.
 	errUnreferenced = errors.New("postponed replicating a blob (stored file) that no call uses; no action is needed")
 )
 

@@ -21,7 +21,7 @@ var buffers = sync.Pool{New: func() any { return new([pieceSize]byte) }}
 
 // Errors of a Writer.
 var (
-	ErrNoSpace  = messages.Errorf(messages.Exhausted, "store blob", "", "there is not enough free disk space").WithHint("free up disk space, add a server, or retain fewer calls with `flowcli update socket NAME --keep-bytes SIZE`")
+	ErrNoSpace  = messages.Errorf(messages.Exhausted, "store blob", "", "not enough free disk space").WithHint("free up disk space, add a server, or retain fewer calls with `flowcli update socket NAME --keep-bytes SIZE`")
 	ErrTooLarge = messages.Errorf(messages.Invalid, "store blob", "", "the file or value is too large (limit 1 TiB)")
 )
 

@@ -283,7 +283,7 @@ func (t *Service) toSocket(ctx context.Context, op, name string, send func(*targ
 	}
 	if now.ID == to.ID || errors.Is(err, messages.NotFound) {
 		return messages.Errorf(messages.Unavailable, op, "socket "+name, "the function is not ready to accept calls").
-			WithHint("it was just deployed or is being deleted; try again")
+			WithHint("the function was just deployed or is being deleted; try again")
 	}
 	return err
 }
