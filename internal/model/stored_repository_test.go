@@ -104,7 +104,7 @@ func TestRepositoryInUseIsNeitherDroppedNorReplaced(t *testing.T) {
 		t.Errorf("history: %v", got)
 	}
 	w.do(storedProcessor("overssh"))
-	w.refused(commitTo("overssh", 3, "", ""), messages.Conflict, "already refers to an external git repository")
+	w.refused(commitTo("overssh", 3, "", ""), messages.Conflict, "an external git repository with this name")
 }
 
 func TestNonAdminCommitIsIsolatedEvenIfAnAdminDeploysIt(t *testing.T) {
