@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/sim/chaos"
 )
 
 const (
@@ -115,7 +114,7 @@ func restarts(ctx context.Context, w *network, has string, intact func(context.C
 			return fmt.Errorf("restart after %s: %w", s.how, err)
 		}
 	}
-	return nil
+	return medianStart(ctx, w.Nodes[0], has, r)
 }
 
 // restart ends the node, starts it, and measures until it is ready and until it
@@ -128,12 +127,9 @@ func restart(ctx context.Context, w *network, how string, signal syscall.Signal,
 		return err
 	}
 	begin := time.Now()
-	if err := node.Start(); err != nil {
-		return err
-	}
 	limited, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	if err := chaos.Until(limited, "the node to be ready", func() bool { _, ok := node.Ready(); return ok }); err != nil {
+	if err := startUntilReady(limited, node); err != nil {
 		return err
 	}
 	r.addResource(1, fmt.Sprintf("%s to ready, %s", how, has), time.Since(begin).Seconds(), "s")
