@@ -19,6 +19,8 @@ const (
 	restPerObject = 20 * time.Millisecond
 	// relistEvery finds the objects of writers that finished after their records were dropped.
 	relistEvery = time.Hour
+	// warnEvery limits the warnings about one folder.
+	warnEvery = 10 * time.Minute
 )
 
 var objectName = regexp.MustCompile(`^[0-9]+-[0-9a-f]{64}$`)
@@ -34,6 +36,7 @@ type listing struct {
 	version uint64 // of the partition's placements, or 0 after a failure
 	at      time.Time
 	objects int
+	warned  time.Time // when a failure was last logged
 }
 
 // noteFolder remembers a placement's folder, so that it is still collected after the network has
@@ -58,9 +61,14 @@ func (s *Service) collectObjects(ctx context.Context) {
 				continue
 			}
 			objects, err := s.collectFolder(ctx, f)
-			if *last = (listing{head.GetVersion(), time.Now(), objects}); err != nil {
-				last.version = 0
-				s.Logger.Debug("cannot maintain S3 objects", "group", f.group.Name(), "error", err)
+			last.version, last.at, last.objects = head.GetVersion(), time.Now(), objects
+			if err == nil {
+				continue
+			}
+			last.version = 0
+			if ctx.Err() == nil && time.Since(last.warned) >= warnEvery {
+				last.warned = time.Now()
+				s.Logger.Warn("cannot clean up or repair blobs in S3", "event", "blob_store_failed", "group", f.group.Name(), "error", err)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"path"
 	"slices"
@@ -135,6 +136,23 @@ func TestCollectionKeepsAnObjectThatIsWrittenMeanwhile(t *testing.T) {
 		w.s3.beforeList = func() { w.write("a", "data") }
 		w.maintain()
 		w.wantObjects("net/1 data")
+	})
+}
+
+func TestFailedCleanupIsLoggedOnceAndRetried(t *testing.T) {
+	withS3(t, "a", func(w *world) {
+		var log strings.Builder
+		w.nodes["a"].Logger = slog.New(slog.NewTextHandler(&log, nil))
+		w.drop(1, w.write("a", "data"))
+		w.s3.down = true
+		w.maintain()
+		w.maintain()
+		if got := log.String(); strings.Count(got, "event=blob_store_failed") != 1 || !strings.Contains(got, "connection refused") {
+			t.Errorf("want one warning with the cause, got %q", got)
+		}
+		w.s3.down = false
+		w.maintain()
+		w.wantObjects()
 	})
 }
 
