@@ -101,14 +101,6 @@ func (g *groupCache) drop(from, to uint64) {
 	}
 }
 
-// DropCaches empties the caches of log entries and of the state store. They fill again with use.
-func (s *Store) DropCaches() {
-	s.cache.clear()
-	if store, ok := s.parts.KV.(interface{ DropCache() }); ok {
-		store.DropCache()
-	}
-}
-
 func (c *logCache) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -36,6 +36,8 @@ type GroupConfig struct {
 	// RecordsGaps reports whether the state machine accepts messages.ClockGap in a state. If it is nil,
 	// the state machine never does.
 	RecordsGaps func(kv.View) bool
+	// DropCache frees what the state machine has cached. It is called between entries, and may be nil.
+	DropCache func()
 	// Layer connects to the same group on other nodes: Dial is given a node's
 	// id as the address. The group closes it.
 	Layer raft.StreamLayer
@@ -63,6 +65,7 @@ type Group struct {
 	room      room
 	cutting   sync.Mutex // held over a snapshot: raft has one setting for how much of the log stays
 
+	dropCache   func()
 	recordsGaps func(kv.View) bool
 	loggedGap   int64 // start of the last gap that was logged; only the batcher uses it
 

@@ -47,6 +47,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		return nil, errors.Join(err, g.layer.close(), g.closeStores())
 	}
 	g.recordsGaps = c.RecordsGaps
+	g.dropCache = c.DropCache
 	g.batcher = startBatcher(g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
 	go g.supervise()
 	return g, nil

@@ -167,6 +167,9 @@ func runState(t *testing.T, rng *rand.Rand, store *Memory, h *history, limit int
 		if rng.IntN(10) == 0 {
 			s.renew()
 		}
+		if rng.IntN(10) == 0 {
+			s.dropCaches(nil)
+		}
 		if rng.IntN(60) == 0 {
 			if err := s.flush(); err != nil {
 				t.Fatal(err)

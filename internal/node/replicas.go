@@ -81,7 +81,8 @@ func (r *replicas) openDue(id messages.GroupID, due *messages.Replica) error {
 		c.Machine = r.told(id, posting{raftstore.OneByOne(model.Machine{Supports: r.node.info.GetFeatureLevel()}.Apply)})
 		return r.add(c, &metaObserver{node: r.node})
 	}
-	c.Machine = r.told(id, posting{&partition.Machine{Group: id, Supports: r.node.info.GetFeatureLevel()}})
+	machine := &partition.Machine{Group: id, Supports: r.node.info.GetFeatureLevel()}
+	c.Machine, c.DropCache = r.told(id, posting{machine}), machine.DropCache
 	c.RecordsGaps = partition.RecordsGaps
 	return r.add(c, &partitionObserver{node: r.node})
 }

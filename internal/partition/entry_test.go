@@ -91,6 +91,8 @@ func TestAMachineThatMissedEntriesDoesTheSame(t *testing.T) {
 				machine = &partition.Machine{Group: e.group, Supports: testLevel}
 			} else if rng.IntN(6) == 0 {
 				other = 1 + rng.IntN(5)
+			} else if i%50 == 0 {
+				machine.DropCache()
 			}
 			over := kv.NewOverlay(state)
 			r, err := machine.Apply(over, uint64(1+i), e.times[i], c)

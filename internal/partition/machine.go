@@ -35,6 +35,9 @@ type Machine struct {
 	next     uint64 // index of the entry for which things stay loaded
 }
 
+// DropCache frees the decoded state. It must not run concurrently with ApplyEntry.
+func (m *Machine) DropCache() { m.recent = apply.Recent{} }
+
 // Apply applies an entry of one command.
 func (m *Machine) Apply(tx kv.Tx, index uint64, now int64, c messages.Command) (messages.Result, error) {
 	results, err := m.ApplyEntry(tx, index, now, []messages.Command{c})
