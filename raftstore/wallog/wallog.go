@@ -65,6 +65,9 @@ func open(dir string, create bool, files types.VFS) (w *wal.WAL, err error) {
 		}
 	}()
 	if !create {
+		ahead := &readingAhead{VFS: files}
+		defer ahead.opened.Store(true)
+		files = ahead
 		if err = mend(dir, files); err != nil {
 			return nil, damaged(dir, err, create)
 		}
