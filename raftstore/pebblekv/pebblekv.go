@@ -72,6 +72,11 @@ const (
 	sayFull     = 10 * time.Second       // between words in the log of it
 )
 
+// manifestSize is the size from which Pebble rewrites its history of tables. Opening the store replays
+// that history, so with Pebble's limit of 128 MiB, a node would start more slowly the longer it had run.
+// Pebble postpones the rewrite while the history is shorter than the list of live tables.
+const manifestSize = 256 << 10
+
 // Open opens the store in a directory, which it makes when it is missing.
 func Open(dir string, logger *slog.Logger) (*Store, error) { return open(dir, disk(), logger) }
 
@@ -98,6 +103,7 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 	options := &pebble.Options{
 		FS: on, DisableWAL: true, Cache: cache, MemTableSize: memTableSize, MemTableStopWritesThreshold: 4, MaxOpenFiles: openFiles,
 		L0CompactionThreshold: compactFrom,
+		MaxManifestFileSize:   manifestSize,
 		ReadOnly:              readOnly,
 		FormatMajorVersion:    format, Logger: pebbleLogger{logger},
 		EventListener: &pebble.EventListener{
