@@ -82,14 +82,14 @@ func Open(dir string, logger *slog.Logger) (*Store, error) { return open(dir, di
 
 // OpenToRead opens a store that is there, and writes nothing: neither Commit nor anything else does.
 func OpenToRead(dir string, logger *slog.Logger) (*Store, error) {
-	return openAs(dir, disk(), logger, true)
+	return openWith(dir, disk(), logger, func(o *pebble.Options) { o.ReadOnly = true })
 }
 
 func open(dir string, on vfs.FS, logger *slog.Logger) (*Store, error) {
-	return openAs(dir, on, logger, false)
+	return openWith(dir, on, logger, func(*pebble.Options) {})
 }
 
-func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, error) {
+func openWith(dir string, on vfs.FS, logger *slog.Logger, configure func(*pebble.Options)) (*Store, error) {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
@@ -104,7 +104,6 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 		FS: on, DisableWAL: true, Cache: cache, MemTableSize: memTableSize, MemTableStopWritesThreshold: 4, MaxOpenFiles: openFiles,
 		L0CompactionThreshold: compactFrom,
 		MaxManifestFileSize:   manifestSize,
-		ReadOnly:              readOnly,
 		FormatMajorVersion:    format, Logger: pebbleLogger{logger},
 		EventListener: &pebble.EventListener{
 			FlushEnd: kinds.flushed,
@@ -128,12 +127,13 @@ func openAs(dir string, on vfs.FS, logger *slog.Logger, readOnly bool) (*Store, 
 	for i := range options.Levels {
 		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
+	configure(options)
 	db, err := pebble.Open(dir, options)
 	if err != nil {
 		cache.Unref()
 		return nil, fmt.Errorf("cannot open state store %s: %w", dir, failure(err))
 	}
-	return &Store{db: db, cache: cache, kinds: kinds, ending: make(chan struct{}), readOnly: readOnly, snapshots: map[uint64]struct{}{}}, nil
+	return &Store{db: db, cache: cache, kinds: kinds, ending: make(chan struct{}), readOnly: options.ReadOnly, snapshots: map[uint64]struct{}{}}, nil
 }
 
 // diskFull slows Pebble down, which tries a flush that failed again at once and

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/elasticcode/flow/internal/kv"
@@ -16,6 +17,9 @@ const (
 	reclaimKeys  = 1600
 	reclaimValue = 8 << 10
 )
+
+// manualCompactions stops Pebble from rewriting tables in the background while a test measures them.
+func manualCompactions(o *pebble.Options) { o.DisableAutomaticCompactions = true }
 
 // filled is a store of incompressible values in several tables.
 type filled struct {
@@ -53,7 +57,7 @@ func (f *filled) reopen() {
 		f.must(f.Close())
 	}
 	var err error
-	f.Store, err = open("state", f.disk, nil)
+	f.Store, err = openWith("state", f.disk, nil, manualCompactions)
 	f.must(err)
 }
 
