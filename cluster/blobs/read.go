@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
-	"lukechampine.com/blake3"
 
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/messages"
@@ -174,6 +173,7 @@ func (f *flights) do(ctx context.Context, store *blob.Store, r messages.Referenc
 }
 
 // Open reads a partition's blob. If this node has no copy, the data is streamed from a holder.
+// The caller must verify the hash.
 func (s *Service) Open(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
 	if f, err := s.Store.Open(r); err == nil {
 		return f, nil
@@ -200,9 +200,6 @@ type remoteReader struct {
 	offset uint64    // of the next Read
 	data   io.Reader // nil if there is no connection
 	at     uint64    // the offset of data
-
-	hasher *blake3.Hasher // has the first hashed bytes of an S3 object
-	hashed uint64
 }
 
 func (r *remoteReader) connect() error {
@@ -225,31 +222,12 @@ func (r *remoteReader) Read(p []byte) (n int, err error) {
 			}
 		}
 		if n, err = r.data.Read(p); n > 0 || err == nil {
-			if !r.verify(p[:n]) {
-				return 0, blob.ErrMismatch
-			}
 			r.offset += uint64(n)
 			r.at = r.offset
 			return n, nil
 		}
 	}
 	return 0, temporary(err)
-}
-
-// verify hashes the bytes at the current offset. It returns false for the last bytes of a damaged S3
-// object. Servers verify their own files.
-func (r *remoteReader) verify(data []byte) bool {
-	if r.offset == 0 && r.placement.GetStore() != "" {
-		r.hasher, r.hashed = blake3.New(len(r.ref.Hash), nil), 0
-	}
-	if r.hasher == nil {
-		return true
-	}
-	if r.hashed == r.offset {
-		_, _ = r.hasher.Write(data) // it cannot fail
-		r.hashed += uint64(len(data))
-	}
-	return r.hashed < r.ref.Size || blob.Hash(r.hasher.Sum(nil)) == r.ref.Hash
 }
 
 func (r *remoteReader) Seek(offset int64, whence int) (int64, error) {

@@ -238,7 +238,7 @@ func (w *world) wantCopies(data, want string) {
 }
 
 func (w *world) read(name string, group messages.GroupID, r messages.Reference, offset int64) (string, error) {
-	f, err := w.nodes[name].Open(w.t.Context(), group, r)
+	f, err := w.nodes[name].Download(w.t.Context(), group, r)
 	if err != nil {
 		return "", err
 	}

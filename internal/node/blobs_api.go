@@ -17,5 +17,5 @@ func (b apiBlobs) Put(from io.Reader) (messages.Reference, func(), error) {
 }
 
 func (b apiBlobs) Open(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
-	return b.node.blobs.Open(ctx, group, r)
+	return b.node.blobs.Download(ctx, group, r)
 }

@@ -181,7 +181,8 @@ class _Download(io.RawIOBase):
         self._size: int = handle["size"]
         self._transfer = _Transfer(network, "GET", handle[BLOB][len(STORED) :], _IDLE_TIMEOUT + self._size / _SLOWEST_COPY)
         self._response: http.client.HTTPResponse | None = None
-        self._position = self._end = 0  # _end is that of the response's range
+        self._position = 0
+        self._start = self._end = 0  # the range of the current response
         self._window = window
 
     def readable(self) -> bool:
@@ -209,6 +210,9 @@ class _Download(io.RawIOBase):
                     raise ConnectionError("the connection was closed before the response was complete")
             except _BROKEN as error:
                 self._response = None
+                if 0 < self._position - self._start == self._size - 1:  # a node withholds the last byte of a damaged blob
+                    self._transfer.close(reuse=False)
+                    raise FlowError("the downloaded data is corrupt: it does not match the blob's hash; try again to read another copy") from None
                 self._transfer.broken(error)
                 continue
             self._transfer.progressed()
@@ -220,7 +224,7 @@ class _Download(io.RawIOBase):
         return 0
 
     def _start_range(self, wanted: int) -> http.client.HTTPResponse | None:
-        self._end = min(self._size, self._position + max(wanted, self._window))
+        self._start, self._end = self._position, min(self._size, self._position + max(wanted, self._window))
         span = f"{self._position}-{self._end - 1}"
         if (response := self._transfer.attempt({"Range": "bytes=" + span})) is None:
             return None

@@ -13,7 +13,7 @@ from deployment import Deployment
 # isort: split
 import blob_functions
 
-from elasticcode import Directory, File, Refused, RemoteError, Socket, TimeLimit, pipeline, testing, upload
+from elasticcode import Directory, File, FlowError, Refused, RemoteError, Socket, TimeLimit, pipeline, testing, upload
 
 DATA = os.urandom(100_000)
 SCRIPT = """
@@ -181,6 +181,18 @@ class OnNode(Shared, Deployment):
 
     def test_temporary_paths_are_removed_after_the_call(self):
         self.assertFalse(Path(socket("path_of")(self.file())).parents[1].exists())
+
+    def test_a_damaged_file_is_not_saved(self):
+        size = 3_000_017
+        file = socket("echo")(self.file(b"a" * size))
+        (stored,) = self.node.directory.glob("data/blobs/*/" + file._handle["$flow.blob"][-64:])
+        before = stored.stat()
+        stored.chmod(0o600)
+        stored.write_bytes(b"b" + b"a" * (size - 1))
+        os.utime(stored, ns=(before.st_atime_ns, before.st_mtime_ns))  # as after a bit flip on the disk
+        out = self.folder()
+        self.assertRaisesRegex(FlowError, "data is corrupt", file.save, out)
+        self.assertEqual(list(out.iterdir()), [])
 
     def test_threads_store_artifacts(self):
         call = socket("artifacts_from_threads").submit()

@@ -167,6 +167,17 @@ test('a download resumes on the next node', async (t) => {
   assert.deepEqual([text, good.requests[0].headers.range], ['abcdef', 'bytes=3-5']);
 });
 
+test('a download that lacks only its last byte is corrupt, and does not resume', async (t) => {
+  for (const size of [6, 3e6]) {
+    const withhold = (response) => response.writeHead(206, { 'Content-Length': size }).write(Buffer.alloc(size - 1), () => response.socket.end());
+    const node = await fakeNode(t, ({ verb, response }) => (verb ? (withhold(response), HANG) : finished(handle(size, 'f'))));
+    const file = await sdk.connect(node.address).socket('m.f').run();
+    await assert.rejects(file.bytes(), /data is corrupt/);
+    await assert.rejects(file.save(join(home, 'corrupt')), /data is corrupt/);
+    assert.equal(node.requests.filter(({ verb }) => verb).length, 2);
+  }
+});
+
 test('save leaves no partial file, and writes nothing outside its directory', async (t) => {
   const directories = ['../x', join(home, 'x'), 'a//x', 'a\\x', 'a\0'].map((path) => ({ '$flow.dir': { [path]: handle(0) } }));
   const node = await fakeNode(t, ({ verb }) => (verb ? [403, ''] : finished([handle(1, 'f'), ...directories])));

@@ -66,10 +66,13 @@ function pathOf(received, source) {
 /** Reads a range of a local file, which must not be empty. @param {string} path @param {number} start @param {number} end @param {AbortSignal} [signal] */
 const readRange = (path, start, end, signal) => fs.createReadStream(path, { start, end: end - 1, highWaterMark: CHUNK, signal });
 
-/** Copies a stream into memory of the same size. @param {Buffer} memory @param {AsyncIterable<Buffer>} stream */
-async function fill(memory, stream) {
+/** Fills memory with a stream's bytes after the first skip. @param {Buffer} memory @param {AsyncIterable<Buffer>} stream */
+async function fill(memory, stream, skip = 0) {
   let filled = 0;
-  for await (const chunk of stream) filled += chunk.copy(memory, filled);
+  for await (const chunk of stream) {
+    filled += chunk.subarray(skip).copy(memory, filled);
+    skip = Math.max(0, skip - chunk.length);
+  }
   if (filled < memory.length) throw new Refused(`the file ended after ${filled} of ${memory.length} bytes`);
   return memory;
 }
