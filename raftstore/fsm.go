@@ -29,6 +29,7 @@ type applier struct {
 	fail    func(error) // must not block
 	failed  func() error
 	news    func() // told that more is committed
+	changed func() // GroupConfig.Changed
 
 	snapshots *snapshots
 	behind    chan struct{} // told when a snapshot is due
@@ -45,6 +46,9 @@ func (a *applier) at() record { return a.state.at() }
 func (a *applier) advance(r record) {
 	a.witness.note(r.time)
 	a.digests.add(r.applied, r.digest)
+	if a.changed != nil {
+		a.changed()
+	}
 	a.waiters.reach(r.applied)
 }
 

@@ -28,6 +28,9 @@ type GroupConfig struct {
 	// Committed hears, while this replica leads, how long each entry took from its
 	// proposal until it was committed and applied. It must not block. nil: nobody listens.
 	Committed func(time.Duration)
+	// Changed is called after each entry and each installed snapshot, before Propose or WaitApplied
+	// returns for it. Unlike Observer, it can therefore invalidate a cache. It must not block, and may be nil.
+	Changed func()
 	// MayVote says whether this replica may ask another node for its vote, or give that node its own. It
 	// may wait for an answer from there. nil: always.
 	MayVote func(with messages.NodeID) bool

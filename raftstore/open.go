@@ -38,7 +38,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		c.Opened(max(g.stored(), g.guard.snapshot.Load()))
 	}
 	g.events = observe(c.Observer)
-	g.applier.events = g.events
+	g.applier.events, g.applier.changed = g.events, c.Changed
 	g.applier.news, g.guard.news, g.peers.writing = g.peers.tell, g.peers.tell, g.guard.written
 	g.layer = shareLayer(c.Layer)
 	g.time = &logTime{clock: s.clock, others: s.parts.Clocks, applied: func() int64 { return g.applier.at().time }} // before raft: it may lead at once

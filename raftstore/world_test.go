@@ -236,6 +236,7 @@ type node struct {
 	incarnation uint64
 	mayVote     func(with messages.NodeID) bool
 	recordsGaps func(kv.View) bool
+	changed     func()
 	kv          *raftstore.Memory
 	wrap        func(raftstore.KV) raftstore.KV // put between the store and kv
 	machine     raftstore.Machine
@@ -275,7 +276,7 @@ func (n *node) try(bootstrap bool) error {
 		return err
 	}
 	n.store, n.diary = s, &diary{}
-	n.group, err = s.OpenGroup(raftstore.GroupConfig{ID: testGroup, Incarnation: n.incarnation, Bootstrap: bootstrap,
+	n.group, err = s.OpenGroup(raftstore.GroupConfig{ID: testGroup, Incarnation: n.incarnation, Bootstrap: bootstrap, Changed: n.changed,
 		Machine: n.machine, Observer: n.diary, MayVote: n.mayVote, RecordsGaps: n.recordsGaps, Layer: n.net.layer(n.id)})
 	return err
 }

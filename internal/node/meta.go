@@ -25,7 +25,6 @@ func (o *metaObserver) attach(rep *replica) error {
 
 func (o *metaObserver) Applied(_ uint64, results []messages.Result) {
 	o.rep.kickIfPosted(results)
-	o.node.changes.announce()
 }
 
 func (o *metaObserver) Leading(uint64) {

@@ -79,6 +79,7 @@ func (r *replicas) openDue(id messages.GroupID, due *messages.Replica) error {
 	c := raftstore.GroupConfig{ID: id, Incarnation: due.GetIncarnation(), Bootstrap: due.GetFounder(), Committed: r.node.metrics.committed(id)}
 	if id == messages.Meta {
 		c.Machine = r.told(id, posting{raftstore.OneByOne(model.Machine{Supports: r.node.info.GetFeatureLevel()}.Apply)})
+		c.Changed = r.node.changes.announce
 		return r.add(c, &metaObserver{node: r.node})
 	}
 	machine := &partition.Machine{Group: id, Supports: r.node.info.GetFeatureLevel()}
@@ -113,6 +114,9 @@ func (r *replicas) add(c raftstore.GroupConfig, o observer) error {
 	r.mu.Lock()
 	r.open[c.ID] = rep
 	r.mu.Unlock()
+	if c.Changed != nil {
+		c.Changed() // the entries that were applied so far have only now become readable
+	}
 	late.begin(r.watched(group, o))
 	n.tasks.Go(func() { n.watchFailure(rep) })
 	n.tasks.Go(func() { n.becomeCurrent(rep) })
