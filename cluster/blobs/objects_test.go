@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/messages"
@@ -234,6 +235,7 @@ func TestDamagedObjectIsRejectedAndReplaced(t *testing.T) {
 		if err := w.nodes["a"].Fetch(w.t.Context(), 1, []messages.Reference{r}); !errors.Is(err, messages.Gone) {
 			t.Errorf("fetch: %v", err)
 		}
+		synctest.Wait() // the failed download searches for an intact copy
 		clear(w.s3.objects)
 		w.write("b", "data")
 		w.maintain()
