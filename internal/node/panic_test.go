@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +16,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
 // The test binary is the watchdog of its own workers.
@@ -77,26 +76,14 @@ func newWorld(t *testing.T, nodes int, change ...func(*Config)) *world {
 	return w
 }
 
-// freePorts returns the first of three consecutive free ports. They are below the ephemeral range,
-// so that another test's connection cannot take one before the node listens.
+// freePorts returns the first of three consecutive free ports.
 func freePorts(t *testing.T) int {
 	t.Helper()
-	const lowest, highest = 10_000, 32_000
-	for range 200 {
-		port, free := lowest+rand.N(highest-lowest), 0
-		for ; free < 3; free++ {
-			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+free))
-			if err != nil {
-				break
-			}
-			l.Close()
-		}
-		if free == 3 {
-			return port
-		}
+	port, err := ports.Reserve("127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no three free ports in a row in 200 tries")
-	return 0
+	return port
 }
 
 // testLog writes a node's log into the test's.

@@ -23,6 +23,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
 const chartDir = "../../deploy/helm/flow"
@@ -137,11 +139,7 @@ func (r *helmRelease) secret(name string) map[string]string {
 
 func (r *helmRelease) port(pod string) int {
 	if r.ports[pod] == 0 {
-		taken := map[int]bool{}
-		for _, port := range r.ports {
-			taken[port] = true
-		}
-		port, err := freePorts(loopback, taken)
+		port, err := ports.Reserve(loopback)
 		r.must(err)
 		r.ports[pod] = port
 	}

@@ -7,14 +7,14 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
 // Network is a set of node processes on loopback, with their data below one
@@ -56,7 +56,7 @@ func (w *Network) Add(name string, flags ...string) (*Node, error) {
 	}
 	if w.Within == nil {
 		var err error
-		if port, err = freePorts(host, w.ports()); err != nil {
+		if port, err = ports.Reserve(host); err != nil {
 			return nil, err
 		}
 	}
@@ -66,40 +66,6 @@ func (w *Network) Add(name string, flags ...string) (*Node, error) {
 	}
 	w.Nodes = append(w.Nodes, node)
 	return node, nil
-}
-
-func (w *Network) ports() map[int]bool {
-	taken := map[int]bool{}
-	for _, n := range w.Nodes {
-		taken[n.Port] = true
-	}
-	return taken
-}
-
-// Nodes' ports lie below those that Linux gives outgoing connections (ip_local_port_range in ip(7), from 32768):
-// one of these could take a node's port while that is down.
-const leastPort, mostPort = 10_000, 32_000
-
-// freePorts finds three free ports in a row.
-func freePorts(host string, taken map[int]bool) (int, error) {
-	for range 200 {
-		base, free := leastPort+rand.N(mostPort-leastPort), true
-		for p := base - 2; p <= base+2; p++ {
-			free = free && !taken[p]
-		}
-		for p := base; free && p <= base+2; p++ {
-			l, err := net.Listen("tcp", fmt.Sprintf("%s:%d", host, p))
-			if err != nil {
-				free = false
-				break
-			}
-			l.Close()
-		}
-		if free {
-			return base, nil
-		}
-	}
-	return 0, fmt.Errorf("cannot find three consecutive free ports in 200 attempts")
 }
 
 // Addresses are those of all nodes.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
 // TestReadmeAndTutorialWorkAsShown follows each page from top to bottom in one bash process.
@@ -153,7 +154,7 @@ func (s *pageShell) follow(command, shown string) {
 	defer cancel()
 	switch {
 	case command == "flow-node &":
-		port, err := freePorts(loopback, s.ports)
+		port, err := ports.Reserve(loopback)
 		succeeds(s.t, err)
 		s.ports[port] = true
 		s.api = cmp.Or(s.api, fmt.Sprintf("%s:%d", loopback, port))
