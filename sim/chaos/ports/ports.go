@@ -11,7 +11,7 @@ import (
 
 const (
 	perNode = 3
-	// Linux gives outgoing connections the ports from 32768 on, so they cannot take one of these.
+	// Linux's ephemeral ports start at 32768, so outgoing connections cannot use this range.
 	lowest, highest = 10_000, 32_000
 )
 
