@@ -19,6 +19,10 @@ function redirect(): void {
   if (to) history.replaceState(null, "", base + to + location.search + location.hash);
 }
 
+// The page links its icon relatively, and the browser resolves that link again whenever the address changes.
+const icon = document.querySelector<HTMLLinkElement>("link[rel=icon]");
+icon?.setAttribute("href", icon.href);
+
 const listeners = new Set<() => void>();
 const notify = (): void => listeners.forEach((listener) => listener());
 redirect();

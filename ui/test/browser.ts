@@ -2,11 +2,14 @@ import { execFileSync } from "node:child_process";
 import { chromium, type Browser } from "playwright-core";
 
 /**
- * program returns the path of an installed browser, or undefined. It prefers the headless shell, which opens a
- * profile three times as fast.
+ * The browsers to look for. UI_TEST_BROWSER selects one by name or path. The headless shell comes first, because
+ * it opens a profile three times as fast.
  */
+const names: string[] = process.env.UI_TEST_BROWSER ? [process.env.UI_TEST_BROWSER] : ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+
+/** program returns the path of an installed browser, or undefined. */
 export function program(): string | undefined {
-  for (const name of ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"]) {
+  for (const name of names) {
     try {
       return execFileSync("which", [name], { encoding: "utf8" }).trim();
     } catch {
@@ -22,6 +25,6 @@ export function program(): string | undefined {
  */
 export async function open(...flags: string[]): Promise<Browser> {
   const executablePath = program();
-  if (!executablePath) throw new Error("Chromium is not installed");
+  if (!executablePath) throw new Error(`no browser is installed (looked for ${names.join(", ")})`);
   return chromium.launch({ executablePath, headless: true, args: ["--disable-gpu", "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
 }

@@ -99,6 +99,8 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
       await page.locator("main pre").getByText("through the proxy").waitFor();
       await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Queues" }).click();
       assert.equal(page.url(), `${url}/ui/queues`);
+      // The headless shell requests no icon, so check its address.
+      assert.equal(await page.locator("link[rel=icon]").evaluate((link: HTMLLinkElement) => new URL(".", link.href).href), `${url}/ui/assets/`);
       await visitor.done(page, /401/);
     });
   }

@@ -62,7 +62,7 @@ export default function CodeEditor({ text, file = "", focus = true, changed, err
     const extensions = [
       lineNumbers(), history(), highlightActiveLine(), highlightSpecialChars(), indentOnInput(), indentUnit.of(language === typescriptLanguage ? "  " : "    "), keymap.of([...defaultKeymap, ...historyKeymap]), theme, typeOver,
       language ? [language, syntaxHighlighting(colors)] : [],
-      EditorView.contentAttributes.of({ "aria-label": "Source code" }),
+      EditorView.contentAttributes.of({ "aria-label": "Source code", tabindex: "0" }), // marks the scrolling content as reachable by keyboard
       EditorView.updateListener.of((update) => update.docChanged && onChange.current(update.state.doc.toString())),
     ];
     const editor = (view.current = new EditorView({ doc: text, root, parent: root, extensions }));
