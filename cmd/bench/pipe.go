@@ -13,7 +13,7 @@ import (
 
 // barePipe sends calls to one Python worker, without log, lease or network.
 func barePipe(ctx context.Context, o options, dir string, r *Report) error {
-	launcher, err := worker.New(worker.Config{Watchdog: []string{filepath.Join(o.bin, "node"), "watchdog"}, Dir: filepath.Join(dir, "workers"),
+	launcher, err := worker.New(worker.Config{Watchdog: []string{filepath.Join(o.bin, "node"), worker.WatchdogCommand}, Dir: filepath.Join(dir, "workers"),
 		Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err

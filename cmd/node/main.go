@@ -30,15 +30,7 @@ func main() {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		messages.Version = messages.Built(info.Main.Version)
 	}
-	if len(os.Args) > 1 && os.Args[1] == "watchdog" {
-		os.Exit(node.Watchdog(os.Args[2:]))
-	}
-	if len(os.Args) > 1 && os.Args[1] == "apart" {
-		os.Exit(node.EnterApart(os.Args[2:]))
-	}
-	if len(os.Args) > 1 && os.Args[1] == node.BuiltinCommand {
-		os.Exit(node.Builtin(os.Args[2:]))
-	}
+	node.Dispatch()
 	if len(os.Args) > 1 {
 		if command := commands[os.Args[1]]; command != nil {
 			os.Exit(command(os.Args[2:], os.LookupEnv))

@@ -21,6 +21,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/internal/node/traces"
+	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -129,11 +130,11 @@ func (c Config) defaults() (Config, error) {
 		c.Announce = os.Stdout
 	}
 	if c.Watchdog == nil {
-		exe, err := running()
+		exe, err := worker.Self()
 		if err != nil {
 			return c, fmt.Errorf("cannot find the path of the running flow-node program: %w", err)
 		}
-		c.Watchdog = []string{exe, "watchdog"}
+		c.Watchdog = []string{exe, worker.WatchdogCommand}
 	}
 	return c, c.validate()
 }

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/internal/discovery"
@@ -61,14 +60,9 @@ func (c Config) isolatesWithoutRoot(p *place, log *slog.Logger) string {
 // does not isolate them.
 func (c Config) users(p *place, isolation string) *worker.Users {
 	if isolation == model.IsolationAll || isolation == model.IsolationOthers {
-		return &worker.Users{Self: c.apart(), Hide: p.path, Files: c.keyFiles()}
+		return &worker.Users{Self: c.subcommand(worker.ApartCommand), Hide: p.path, Files: c.keyFiles()}
 	}
 	return nil
-}
-
-// apart returns the command that runs EnterApart.
-func (c Config) apart() []string {
-	return append(slices.Clone(c.Watchdog[:len(c.Watchdog)-1]), "apart")
 }
 
 // space returns the launcher that hides the node's files from functions that run as the node's
@@ -83,7 +77,7 @@ func (c Config) space(p *place, isolation string) *worker.Space {
 // newSpace hides the node's files, its user's logins and the list of local nodes from functions
 // that run as the node's user.
 func (c Config) newSpace(p *place) *worker.Space {
-	s := &worker.Space{Self: c.apart(), Hide: filepath.Dir(c.secretPath(p.path)), Files: c.keyFiles(), Root: worker.CanBeApart() == nil}
+	s := &worker.Space{Self: c.subcommand(worker.ApartCommand), Hide: filepath.Dir(c.secretPath(p.path)), Files: c.keyFiles(), Root: worker.CanBeApart() == nil}
 	if path, err := credentials.Path(os.Getenv); err == nil {
 		s.More = append(s.More, filepath.Dir(path))
 	}

@@ -21,12 +21,7 @@ import (
 
 // The test binary is the watchdog of its own workers.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 2 && os.Args[1] == "watchdog" {
-		os.Exit(Watchdog(os.Args[2:]))
-	}
-	if len(os.Args) > 1 && os.Args[1] == BuiltinCommand {
-		os.Exit(Builtin(os.Args[2:]))
-	}
+	Dispatch()
 	os.Exit(m.Run())
 }
 

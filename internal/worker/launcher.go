@@ -29,9 +29,6 @@ import (
 //go:embed python/runner.py python/flow_runner/*.py nodejs/*.cjs
 var runners embed.FS
 
-// BuiltinCommand is the argument that makes the node's program run built-in functions.
-const BuiltinCommand = "builtin"
-
 // Limits bound what one call may give back. A zero field has its default.
 type Limits struct {
 	Result    int // bytes of a result's JSON text; default messages.MaxValue; all that it gives back together has no more

@@ -20,7 +20,7 @@ const spaceVariable = "FLOW_SPACE"
 // CanHide returns an error if this process cannot hide files from programs that run as the same
 // user.
 func (s *Space) CanHide(dir string) error {
-	argv := s.Wrap(nil, []string{dir}, []string{"/proc/self/exe", "apart", "-"})
+	argv := s.Wrap(nil, []string{dir}, []string{procSelf, ApartCommand, "-"})
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = dir
 	said, err := cmd.CombinedOutput()
@@ -56,7 +56,7 @@ func inOwnNamespaces() bool {
 // CLONE_NEWUSER).
 func reexec() int {
 	runtime.LockOSThread() // a parent-death signal fires when the thread that forked ends
-	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
+	cmd := exec.Command(procSelf, os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = ownNamespaces(&syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL})
 	if err := cmd.Run(); cmd.ProcessState == nil {

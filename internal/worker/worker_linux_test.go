@@ -16,15 +16,10 @@ import (
 
 // The test binary is its own watchdog, and its own node where one has to die.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 2 && os.Args[1] == "watchdog" {
-		os.Exit(Watchdog(os.Args[2:]))
-	}
-	if len(os.Args) > 2 && os.Args[1] == "apart" {
-		os.Exit(EnterApart(os.Args[2:]))
-	}
 	if len(os.Args) > 2 && os.Args[1] == "node" {
 		node(os.Args[2], os.Args[3])
 	}
+	Dispatch(nil)
 	os.Exit(m.Run())
 }
 
