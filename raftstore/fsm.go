@@ -21,6 +21,7 @@ type applier struct {
 	group   messages.GroupID
 	kv      KV
 	state   *state
+	floor   *floor
 	machine Machine
 	events  *events
 	waiters waiters
@@ -59,6 +60,9 @@ func (a *applier) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0
 // []messages.Result, or an error when the replica has stopped.
 func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	a.news()
+	if err := a.floor.raise(logs[len(logs)-1].Index); err != nil {
+		a.fail(err) // entry then applies nothing
+	}
 	responses := make([]any, len(logs))
 	for i, l := range logs {
 		results, err := a.entry(l)

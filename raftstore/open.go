@@ -31,6 +31,9 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 			return nil, errors.Join(err, g.closeStores())
 		}
 	}
+	if err := g.replayToFloor(); err != nil {
+		return nil, errors.Join(err, g.closeStores())
+	}
 	if err := g.guard.start(); err != nil {
 		return nil, errors.Join(err, g.closeStores())
 	}
@@ -120,8 +123,12 @@ func (g *Group) openState(m Machine) error {
 	if at.applied > max(last, mark.index) {
 		return fmt.Errorf("corrupt data: log entries are missing: this node has applied entry %d, but its Raft log ends at entry %d: %w", at.applied, max(last, mark.index), ErrLostState)
 	}
+	floor, err := openFloor(g.guard.stable)
+	if err != nil {
+		return err
+	}
 	g.applier = &applier{
-		group: g.id, kv: g.store.parts.KV, state: g.state, machine: m, fail: g.fail, failed: g.Err, snapshots: g.snapshots,
+		group: g.id, kv: g.store.parts.KV, state: g.state, floor: floor, machine: m, fail: g.fail, failed: g.Err, snapshots: g.snapshots,
 		behind: make(chan struct{}, 1), grown: make(chan struct{}, 1), threshold: g.store.config.SnapshotBytes,
 	}
 	g.applier.advance(at)
