@@ -44,6 +44,21 @@ func (n *Node) closeNew() error {
 // trusts reports whether only admins can change code that runs as the node's user.
 func (n *Node) trusts() bool { return n.apart.Load() || n.place.directory.Identity().Closing }
 
+// aboutToClose reports whether this node is about to record that its new network is closed. It
+// cannot do that while a node of an earlier release keeps the feature level too low.
+func (n *Node) aboutToClose() bool {
+	if !n.place.directory.Identity().Closing {
+		return false
+	}
+	level, _ := see(n, func(v kv.View) uint32 { // level 0 if the model cannot be read
+		if next, _ := model.NextFeatureLevel(v); awaitsFirstLevel(v) {
+			return next
+		}
+		return model.FeatureLevel(v)
+	})
+	return level >= messages.LevelAccess
+}
+
 // setAccess applies the access mode that was requested at startup or bootstrap.
 func (n *Node) setAccess(ctx context.Context) {
 	n.proposeWantedAccess(ctx)
@@ -54,6 +69,7 @@ func (n *Node) setAccess(ctx context.Context) {
 	if err := n.place.directory.SetClosing(false); err != nil {
 		n.log.Warn("cannot record that authentication is enabled", "error", err)
 	}
+	n.kick() // other nodes can now get replicas of the model
 }
 
 // proposeWantedAccess stores the requested access mode in the model. An explicit setting takes precedence

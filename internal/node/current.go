@@ -14,6 +14,7 @@ type progress struct {
 	goal    atomic.Uint64 // what the group had committed after that; 0: not known
 	reached atomic.Bool   // and it is applied
 	known   atomic.Bool   // and the group's living voters know of this boot
+	settled atomic.Bool   // requests may be decided with its state; only for the meta group
 }
 
 // Current says whether the replica has applied all that its group had committed
@@ -33,7 +34,7 @@ func (n *Node) becomeCurrent(rep *replica) {
 	for n.stopping.Err() == nil && n.replicas.get(rep.ID()) == rep {
 		if index, err := n.goalOf(rep.ID()); err == nil {
 			rep.progress.goal.Store(index)
-			if rep.WaitApplied(n.stopping, index) == nil {
+			if rep.WaitApplied(n.stopping, index) == nil && (rep.ID() != messages.Meta || n.settleWithLeader(rep) == nil) {
 				rep.progress.reached.Store(true)
 				n.rollback.CaughtUp()
 				n.kick()

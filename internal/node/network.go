@@ -298,6 +298,9 @@ func (n *Node) configurations() map[messages.GroupID]cluster.Configuration {
 	for id, r := range n.replicas.all() {
 		out[id] = r
 	}
+	if n.aboutToClose() {
+		delete(out, messages.Meta) // another node with a replica would find the network open
+	}
 	return out
 }
 

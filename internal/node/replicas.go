@@ -120,6 +120,9 @@ func (r *replicas) add(c raftstore.GroupConfig, o observer) error {
 	late.begin(r.watched(group, o))
 	n.tasks.Go(func() { n.watchFailure(rep) })
 	n.tasks.Go(func() { n.becomeCurrent(rep) })
+	if c.ID == messages.Meta {
+		n.tasks.Go(func() { n.settleAlone(rep) })
+	}
 	return nil
 }
 

@@ -207,6 +207,9 @@ func (s *workerService) describeNetwork() (response *messages.WorkerJoinResponse
 }
 
 func (s *workerService) Read(group messages.GroupID, f func(view kv.View, applied uint64) error) error {
+	if err := s.behind(); err != nil { // the model could still have a deleted join token
+		return err
+	}
 	if r := s.replicas.get(group); r != nil {
 		return r.View(f)
 	}

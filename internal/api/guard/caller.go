@@ -29,6 +29,11 @@ type caller struct {
 	found atomic.Pointer[found]
 }
 
+// isLocalUser reports whether the caller is the node's OS user, without other credentials.
+func (c *caller) isLocalUser() bool {
+	return c != nil && c.token == "" && c.opened == nil && c.refused == nil
+}
+
 // found caches a caller's identity under one policy.
 type found struct {
 	by  *policy
@@ -147,6 +152,13 @@ func ended(token *messages.Object, now int64) bool {
 func (g *Guard) Identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := g.now()
+		if p.behind && needsPolicy(r.URL.Path) {
+			p = g.awaitPolicy(r.Context())
+		}
+		if p.behind {
+			g.serveBehind(next, w, r, p)
+			return
+		}
 		token := tokenOf(r.Header)
 		if !g.closed(p) && token == "" {
 			g.noteRequest(r)
@@ -177,7 +189,7 @@ func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Req
 	}
 	switch {
 	case c == nil:
-	case c.token == "" && c.opened == nil && c.refused == nil:
+	case c.isLocalUser():
 		// No policy restricts the node's OS user, so there is nothing to watch.
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 	default:

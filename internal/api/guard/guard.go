@@ -50,6 +50,9 @@ type Nodes interface {
 // Config holds a guard's dependencies.
 type Config struct {
 	Model Model
+	// Behind returns a temporary error while the replica may be too old to decide requests, as after a
+	// crash. Model.Changed signals when it stops doing so. It may be nil.
+	Behind func() error
 	// Latest waits until the replica has applied all acknowledged changes.
 	Latest func(ctx context.Context) error
 	// Call returns a call by its ID.
@@ -159,6 +162,9 @@ func (g *Guard) AllowChanges(ctx context.Context, m *messages.ApplyChanges) erro
 
 func (g *Guard) allow(ctx context.Context, p *policy, rule access.Rule, m proto.Message) error {
 	c := known(ctx)
+	if err := g.undecided(p, c); err != nil {
+		return err
+	}
 	if rule.Public() || c == nil && !g.closed(p) {
 		return nil
 	}

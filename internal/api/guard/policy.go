@@ -15,6 +15,7 @@ import (
 type policy struct {
 	founded bool // false until this node knows its network
 	closed  bool
+	behind  bool   // too old to decide requests
 	issuer  string // of the OpenID Connect provider; empty if there is none
 	version uint64
 	users   map[string]*user            // by name
@@ -61,20 +62,21 @@ func (g *Guard) now() *policy {
 		return r.policy
 	}
 	fresh := &reading{changed: g.config.Model.Changed()} // before the view, so that no change is missed
+	behind := g.behind()                                 // likewise, so that the view is recent enough
 	_ = g.config.Model.View(context.Background(), func(view kv.View, _ uint64) error {
 		version := model.AccessVersion(view)
-		if r != nil && r.founded && r.version == version {
+		if r != nil && r.founded && r.behind == behind && r.version == version {
 			fresh.policy = r.policy
 			return nil
 		}
-		fresh.policy = g.compile(model.ReadAccess(view), version)
+		fresh.policy = g.compile(model.ReadAccess(view), version, behind)
 		return nil
 	})
 	switch {
 	case fresh.policy == nil && r != nil: // the replica is closing
 		return r.policy
 	case fresh.policy == nil:
-		fresh.policy = g.compile(model.Access{}, 0)
+		fresh.policy = g.compile(model.Access{}, 0, behind)
 	}
 	g.latest.Store(fresh)
 	if r != nil && r.policy != fresh.policy {
@@ -84,10 +86,12 @@ func (g *Guard) now() *policy {
 }
 
 // compile builds a policy from the model and the node's configuration.
-func (g *Guard) compile(from model.Access, version uint64) *policy {
+func (g *Guard) compile(from model.Access, version uint64, behind bool) *policy {
 	g.decides = g.decides || from.Closed
 	from.Closed = from.Closed || !g.decides && g.config.Closed != nil && g.config.Closed()
-	return compile(from, version)
+	p := compile(from, version)
+	p.behind = behind
+	return p
 }
 
 // unreadable is how long Follow waits before it retries an unreadable model.

@@ -97,6 +97,9 @@ func (s *Service) route(w http.ResponseWriter, r *http.Request, routes Routes) {
 
 // find returns a socket's webhook, or nil.
 func (s *Service) find(ctx context.Context, name string) (h *hook, err error) {
+	if err := s.guard.AwaitStartup(ctx); err != nil {
+		return nil, err
+	}
 	read := func(view kv.View, _ uint64) error {
 		socket, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
 		if !ok || socket.Status == model.Deleting {

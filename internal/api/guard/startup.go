@@ -1,0 +1,78 @@
+package guard
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/messages"
+)
+
+// startupWait limits how long a request waits for a node that is behind.
+const startupWait = 3 * time.Second
+
+var errCatchingUp = messages.Errorf(messages.Unavailable, "call", "", "the node is catching up with the network; try again shortly")
+
+// behind reports whether the replica of the model may be too old to decide requests.
+func (g *Guard) behind() bool { return g.config.Behind != nil && g.config.Behind() != nil }
+
+// undecided returns an error if a policy is too old to decide a caller's request. No policy
+// restricts the node's OS user, who can therefore still diagnose the node.
+func (g *Guard) undecided(p *policy, c *caller) error {
+	if !p.behind || c.isLocalUser() {
+		return nil
+	}
+	if err := g.config.Behind(); err != nil {
+		return err
+	}
+	return errCatchingUp
+}
+
+// awaitPolicy returns the current policy. If the node is behind, it first waits up to startupWait.
+func (g *Guard) awaitPolicy(ctx context.Context) *policy {
+	p := g.now()
+	if !p.behind {
+		return p
+	}
+	ctx, cancel := context.WithTimeout(ctx, startupWait)
+	defer cancel()
+	for {
+		changed := g.config.Model.Changed()
+		if p = g.now(); !p.behind {
+			return p
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return p
+		}
+	}
+}
+
+// AwaitStartup waits briefly for a node that is behind, and returns an error if it still is. It is
+// for requests that do not pass through Identify.
+func (g *Guard) AwaitStartup(ctx context.Context) error { return g.undecided(g.awaitPolicy(ctx), nil) }
+
+// needsPolicy reports whether a path needs any decision. Health checks and the web UI's files do not.
+func needsPolicy(path string) bool {
+	rule, ok := access.Of(path)
+	return !(ok && rule.Public() && strings.Count(path, "/") == 1) && path != "/ui" && !strings.HasPrefix(path, "/ui/")
+}
+
+// serveBehind serves the requests that a policy need not decide, and asks other clients to retry.
+func (g *Guard) serveBehind(next http.Handler, w http.ResponseWriter, r *http.Request, p *policy) {
+	switch {
+	case r.Header.Get("Authorization") == "" && g.isLocalUser(r):
+		g.serveKnown(next, w, r, p, "")
+	case needsPolicy(r.URL.Path):
+		refusal := rpc.ConnectError(r.URL.Path, messages.InfoOf(g.undecided(p, nil)))
+		_ = connect.NewErrorWriter().Write(w, r, refusal) // the client has disconnected
+	default:
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), strangerKey{}, true)))
+	}
+}

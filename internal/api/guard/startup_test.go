@@ -1,0 +1,116 @@
+package guard
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// replayingModel is the replica of a node that is behind. It shows an open network.
+type replayingModel struct {
+	mu      sync.Mutex
+	changed chan struct{}
+	settled bool
+}
+
+func (m *replayingModel) View(_ context.Context, read func(kv.View, uint64) error) error {
+	return read(kv.NewMap(), 0)
+}
+
+func (m *replayingModel) Changed() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.changed
+}
+
+func (m *replayingModel) behind() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.settled {
+		return nil
+	}
+	return messages.Errorf(messages.Unavailable, "call", "", "replaying")
+}
+
+func (m *replayingModel) settle() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	close(m.changed)
+	m.changed, m.settled = make(chan struct{}), true
+}
+
+func replayingGuard() (*Guard, *replayingModel) {
+	m := &replayingModel{changed: make(chan struct{})}
+	return New(Config{Model: m, Behind: m.behind}), m
+}
+
+// serve sends a request through Identify, to a handler that reports whether the sender is a stranger.
+func serve(g *Guard, path, token string) *httptest.ResponseRecorder {
+	request, response := httptest.NewRequest(http.MethodPost, path, nil), httptest.NewRecorder()
+	request.Header.Set("Content-Type", "application/json")
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	g.Identify(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if IsStranger(r) {
+			_, _ = w.Write([]byte("stranger"))
+		}
+	})).ServeHTTP(response, request)
+	return response
+}
+
+func TestNodeThatIsBehindDecidesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, _ := replayingGuard()
+		for _, path := range []string{messagesconnect.ObjectsListProcedure, messagesconnect.AccessLoginProcedure, "/metrics", "/debug/pprof/", messages.BlobPath, "/shop/order"} {
+			for _, token := range []string{"", "flow_t_secret"} {
+				if got := serve(g, path, token); got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "replaying") {
+					t.Errorf("%s with token %q: %d %s", path, token, got.Code, got.Body)
+				}
+			}
+		}
+		if err := g.Allow(t.Context(), messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: "pay"}); !errors.Is(err, messages.Unavailable) {
+			t.Errorf("a message of an open stream: %v", err)
+		}
+		if err := g.AwaitStartup(t.Context()); !errors.Is(err, messages.Unavailable) {
+			t.Errorf("a webhook: %v", err)
+		}
+		local := context.WithValue(t.Context(), callerKey{}, &caller{})
+		if err := g.Allow(local, messagesconnect.ObjectsGetNetworkProcedure, &messages.GetNetworkRequest{}); err != nil {
+			t.Errorf("the node's OS user: %v", err)
+		}
+	})
+}
+
+func TestHealthChecksOfANodeThatIsBehindRevealNothingAndDoNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, _ := replayingGuard()
+		began := time.Now()
+		for _, path := range []string{"/", "/healthz", "/readyz", "/ui", "/ui/assets/index.js"} {
+			if got := serve(g, path, ""); got.Code != http.StatusOK || got.Body.String() != "stranger" || time.Since(began) > 0 {
+				t.Errorf("%s: %d %q after %v", path, got.Code, got.Body, time.Since(began))
+			}
+		}
+	})
+}
+
+func TestRequestWaitsUntilTheNodeHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, m := replayingGuard()
+		time.AfterFunc(startupWait/2, m.settle)
+		began := time.Now()
+		if got := serve(g, messagesconnect.ObjectsListProcedure, ""); got.Code != http.StatusOK || time.Since(began) != startupWait/2 {
+			t.Errorf("%d %s after %v", got.Code, got.Body, time.Since(began))
+		}
+	})
+}

@@ -1,0 +1,61 @@
+package node
+
+import (
+	"time"
+
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/messages"
+)
+
+// settleWait is how long a restarted node waits for the changes that it missed. After that, it
+// decides requests with the model that it had, so that a network without a quorum can be diagnosed.
+const settleWait = 2 * time.Second
+
+// behind returns a temporary error unless this node's replica of the model is settled. A replica is
+// settled once it is at least as recent as any state that the node has served. Until then, it can
+// show a revoked token, or a network that does not require authentication yet.
+func (n *Node) behind() error {
+	rep := n.replicas.get(messages.Meta)
+	switch {
+	case rep != nil && rep.progress.settled.Load():
+		return nil
+	case rep == nil && n.network() == "":
+		return nil // the node has no model, and has never had one
+	case rep == nil && n.identity == nil: // the reason names other nodes, so it is only for open networks
+		if _, err := (localModel{n}).replica(); err != nil {
+			return err
+		}
+	}
+	return messages.Errorf(messages.Unavailable, "call", "", "the node is starting, and has not caught up with the network yet").
+		WithHint("try again shortly, or use another node; if this persists, run `flowcli network` on the node's machine")
+}
+
+// settleWithLeader settles the replica of the model, which has just become current.
+func (n *Node) settleWithLeader(rep *replica) error {
+	// A new replica may have asked for its goal long before it received its first entry.
+	goal, err := n.goalOf(messages.Meta)
+	if err == nil {
+		err = rep.WaitApplied(n.stopping, goal)
+	}
+	if err == nil {
+		err = rep.KeepApplied()
+	}
+	if err == nil {
+		n.settle(rep)
+	}
+	return err
+}
+
+// settleAlone settles a restarted replica of the model after settleWait, even without a quorum.
+// That is safe only if the replica has restored everything that it applied in earlier boots.
+func (n *Node) settleAlone(rep *replica) {
+	if rep.KeepsApplied() && wake.After(n.stopping, settleWait) && n.rollback.Trouble() == "" {
+		n.settle(rep)
+	}
+}
+
+func (n *Node) settle(rep *replica) {
+	if !rep.progress.settled.Swap(true) {
+		n.changes.announce()
+	}
+}
