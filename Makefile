@@ -11,7 +11,7 @@ COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test check stages unit unit-build race packages helm python data celery celery-env frameworks wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm python data celery celery-env frameworks wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -53,6 +53,16 @@ install: build ## install flow-node and flowcli into PREFIX/bin, with the aliase
 test: build packages ui-browser ## run the unit, Python, end-to-end and browser tests
 	@$(MAKE) --no-print-directory -o build -j2 unit-build stages STAGES='python data celery e2e ui-test unit'
 	@echo 'All tests passed. `make check` runs the linters, the race detector and the simulator.'
+
+# These packages have tests that isolate workers, limit them with cgroups, or create firewalls.
+NEED_ROOT = ./cmd/node ./internal/worker ./sim/chaos/firewall
+# These end-to-end tests mount small disks, or check what a node does differently as root.
+NEED_ROOT_E2E = FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode
+
+test-root: build packages ## as root, run the tests that `make test` skips for an ordinary user
+	@test "$$(id -u)" = 0 || { echo 'test-root: run this target as root'; exit 1; }
+	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e $(NEED_ROOT)
+	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e -run '$(NEED_ROOT_E2E)' ./sim/chaos
 
 check: ## run the linters, the race detector and the simulator (slow to compile)
 	@$(MAKE) --no-print-directory stages STAGES='lint race sim'
@@ -96,10 +106,11 @@ race: ## test the concurrent packages with the race detector (needs a C compiler
 packages: ## as root on Debian, install the programs that some tests need; without them, those tests report SKIPPED
 	@for c in strace nft ip nsenter redis-server nginx openssl pgbouncer promtool; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
 	ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing="$$missing postgres"; \
+	/usr/bin/python3 -c 'import ensurepip' 2>/dev/null || [ "$$(id -u)" != 0 ] || missing="$$missing python3-venv"; \
 	if [ -z "$$missing" ]; then exit 0; fi; \
 	if [ "$$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then echo "packages: tests that need these programs are SKIPPED:$$missing"; exit 0; fi; \
 	echo "installing the packages for:$$missing"; \
-	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql nginx-light openssl pgbouncer prometheus >/dev/null; } || \
+	{ apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends strace nftables iproute2 util-linux redis-server postgresql nginx-light openssl pgbouncer prometheus python3-venv >/dev/null; } || \
 		echo "packages: the installation failed; tests that need these programs are SKIPPED:$$missing"
 
 helm: ## install Helm from conda-forge into bin/helm; without it, the chart's test reports SKIPPED
