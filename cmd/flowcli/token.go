@@ -89,6 +89,9 @@ allows only the permissions that you list.
 If your own token was created with --for or -n, the new token expires no later than
 yours, and is revoked when yours is revoked.
 
+A token that is created with --for cannot grant lasting access. For example, it cannot
+add users, grant permissions or invite nodes.
+
 With --from-file, the token in the file must have the form flow_NAME_SECRET. NAME is 12
 lowercase letters or digits, and SECRET is 32 to 128 random letters or digits.`,
 		Example: "flowcli token add -u ci -n RUN_TASK --on 'billing.*' --for 30d\n" +

@@ -71,7 +71,7 @@ func effectsOfUpdate(m *messages.UpdateRequest) (needs []Need) {
 	if m.Kind == messages.Kind_KIND_NETWORK {
 		needs = append(needs, everywhere(InitDB))
 	}
-	if names(m, "processor.apart", "network.apart", "network.access") || m.Kind == messages.Kind_KIND_TOKEN {
+	if names(m, "processor.apart", "network.apart", "network.access", "network.oidc", "network.blob_store", "network.blob_secret") || m.Kind == messages.Kind_KIND_TOKEN {
 		needs = append(needs, everywhere(All))
 	}
 	return needs

@@ -146,8 +146,11 @@ func TestCredentialsExpireWithTheTokenThatCreatedThem(t *testing.T) {
 	for _, request := range []string{`{"lifetime": -1}`, anHour, `{"user": "none", "lifetime": -1}`} {
 		s.answers(short, "Access/AddToken", request, 403, "cannot exceed that of your own token")
 	}
-	s.answers(short, "Access/Invite", anHour, 403, "cannot exceed that of your own token")
-	s.answers(short, "Access/Invite", `{}`, 200, `"invite":"`+ends)
+	s.answers(short, "Access/Invite", anHour, 403, "temporary token")
+	s.answers(tokenOf("admin"), "Objects/Update", updateOf(kindUser, "deputy", "password", `"the password"`), 200, "")
+	session := s.passwordLogin("deputy", "the password")
+	s.answers(session, "Access/Invite", anHour, 403, "cannot exceed that of your own token")
+	s.answers(session, "Access/Invite", `{}`, 200, `"invite":"`+member(s.answers(session, "Access/WhoAmI", `{}`, 200, ""), "ends"))
 	s.answers(short, "Access/AddToken", `{"lifetime": 60000}`, 200, "")
 
 	code := s.newToken(short, `{"code": true, "lifetime": 43200000}`)

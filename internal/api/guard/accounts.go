@@ -23,6 +23,9 @@ const (
 // prepare makes a request safe for the log: it hashes passwords, encrypts secrets and normalizes
 // permissions. It rejects grants that exceed the caller's own.
 func (g *Guard) prepare(ctx context.Context, m proto.Message) error {
+	if err := g.checkTemporary(ctx, m); err != nil {
+		return err
+	}
 	var object *messages.Object
 	var fields []string
 	op, name := "add", ""

@@ -8,8 +8,11 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// GivesTogether rejects a batch of user and role changes that grants more than the caller has.
+// GivesTogether rejects a batch of changes that grants more than the caller has, or for longer.
 func (g *Guard) GivesTogether(ctx context.Context, m *messages.ApplyChanges) error {
+	if err := g.checkTemporary(ctx, m); err != nil {
+		return err
+	}
 	for _, c := range m.Changes {
 		op, o := "add", c.GetCreate().GetObject()
 		if o == nil {

@@ -97,7 +97,7 @@ func (s service) loginOIDC(ctx context.Context, m *messages.LoginOIDCRequest) (*
 	}
 	u := &user{object: o}
 	u.Name = o.Name
-	return s.issue(as(ctx, o.Name), u, nil, &messages.AddTokenRequest{Description: "web UI", Lifetime: oidcSession.Milliseconds()}, true)
+	return s.issue(as(ctx, o.Name), u, nil, &messages.AddTokenRequest{Description: "web UI", Lifetime: oidcSession.Milliseconds()}, oidcToken)
 }
 
 // loginOf returns the command for a login. It limits the size of what the provider has sent.

@@ -69,7 +69,7 @@ func (s service) login(ctx context.Context, request *connect.Request[messages.Lo
 		return nil, rpc.Unauthenticated{Refusal: messages.Errorf(messages.Denied, "log in", "user "+m.User, "incorrect user name or password").
 			WithHint("an admin can reset the password: flowcli update user -n %s -p", m.User)}
 	}
-	return s.made(as(ctx, u.Name), u, nil, &messages.AddTokenRequest{Description: m.Description, Lifetime: max(m.Lifetime, 0)})
+	return s.issue(as(ctx, u.Name), u, nil, &messages.AddTokenRequest{Description: m.Description, Lifetime: max(m.Lifetime, 0)}, loginToken)
 }
 
 func (s service) WhoAmI(ctx context.Context, _ *connect.Request[messages.WhoAmIRequest]) (*connect.Response[messages.Identity], error) {
@@ -189,7 +189,7 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 				return nil, messages.Errorf(messages.Denied, "add token", "user "+name, "the new token would grant the permission %[2]s, which you (%[1]s) do not have", who.Name, grant)
 			}
 		}
-		if who.Name == name && len(who.Only) > 0 && len(m.Privileges) == 0 {
+		if len(who.Only) > 0 && len(m.Privileges) == 0 {
 			m.Privileges = who.token.GetToken().Privileges
 		}
 		for _, grant := range access.Grants(m.Privileges) {
@@ -198,12 +198,15 @@ func (s service) AddToken(ctx context.Context, request *connect.Request[messages
 			}
 		}
 	}
-	by := s.tokenOfCaller(ctx)
+	by, kind := s.tokenOfCaller(ctx), apiToken
+	if m.Code && who != nil && who.Name == name && !isTemporary(by) {
+		kind = loginToken
+	}
 	// Such a user has no other login that could create API tokens. Their expiry follows the user's logins.
 	if t := by.GetToken(); t.GetOidc() && t.User == u.object.Id {
 		by = nil
 	}
-	made, err := s.made(ctx, u, by, m)
+	made, err := s.issue(ctx, u, by, m, kind)
 	if err == nil && m.Code {
 		return rpc.Respond(s.codes.add(made.Msg, s.config.Now()))
 	}
@@ -226,14 +229,12 @@ func (g *Guard) tokenOfCaller(ctx context.Context) *messages.Object {
 	return nil
 }
 
-// made stores a new token. by is the token that creates it, or nil.
-func (s service) made(ctx context.Context, u *user, by *messages.Object, m *messages.AddTokenRequest) (*connect.Response[messages.Credential], error) {
-	return s.issue(ctx, u, by, m, false)
-}
-
-// issue implements made. oidc marks the token of a login with OpenID Connect.
-func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *messages.AddTokenRequest, oidc bool) (*connect.Response[messages.Credential], error) {
+// issue stores a new token. by is the token that creates it, or nil.
+func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *messages.AddTokenRequest, kind tokenKind) (*connect.Response[messages.Credential], error) {
 	name := strings.ToLower(rand.Text()[:12])
+	if kind == loginToken && m.Lifetime > 0 {
+		name = sessionPrefix + name
+	}
 	random := make([]byte, 32)
 	rand.Read(random)
 	secret := base64.RawURLEncoding.EncodeToString(random)
@@ -244,7 +245,7 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 		name, secret = splitToken(m.Token)
 	}
 	sum := sha256.Sum256([]byte(secret))
-	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description, Oidc: oidc}
+	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description, Oidc: kind == oidcToken}
 	if m.Lifetime >= 0 {
 		life := time.Duration(m.Lifetime) * time.Millisecond
 		if life == 0 {

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 )
 
-// workerToken is the name of all worker tokens. Tokens in the model have 12-character names.
+// workerToken is the name of all worker tokens. Tokens in the model have longer names.
 const workerToken = "worker"
 
 // workers holds the tokens of this node's workers. They are not replicated, so a worker can start
