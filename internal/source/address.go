@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/go-git/go-git/v5/plumbing/transport"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -44,6 +46,12 @@ func parseAddress(text string) (address, error) {
 		return address{}, messages.Errorf(messages.Invalid, "read repository", redact(text), format, args...).
 			WithHint("use an https://, ssh:// or file:// address, user@host:path, or an absolute path")
 	}
+	unambiguous := func(a address) (address, error) {
+		if a.isSSH() && a.hasAmbiguousHost() {
+			return refuse("the ssh address is ambiguous; write it as ssh://USER@HOST/PATH, without /, : or [ in USER, and without @[ in PATH")
+		}
+		return a, nil
+	}
 	if text == "" {
 		return refuse("no repository was given")
 	}
@@ -56,7 +64,7 @@ func parseAddress(text string) (address, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	if !isURL {
 		if scpLike.MatchString(text) {
-			return short(text), nil
+			return unambiguous(short(text))
 		}
 		return refuse("not a repository address or an absolute path")
 	}
@@ -83,7 +91,7 @@ func parseAddress(text string) (address, error) {
 			return address{}, messages.Errorf(messages.Invalid, "read repository", redact(text), "an https:// address must end with the repository path, and cannot contain #, ? or %%2F").
 				WithHint("set the branch, tag or commit with its own option, not in the address")
 		}
-		return remote(u), nil
+		return unambiguous(remote(u))
 	}
 	return refuse("unsupported URL scheme %s", scheme)
 }
@@ -154,9 +162,21 @@ func (a address) isSSH() bool {
 	return a.path == "" && a.stored == "" && !strings.HasPrefix(a.url, "https://")
 }
 
+// hasAmbiguousHost reports whether git or go-git could connect to another host than the one that the
+// rules see. git decodes the whole address before it splits it, and takes any "@[" for the start of the
+// host (host_end in its connect.c). go-git reads everything before the first @ as the user, and
+// reads the whole address as a local path if a backslash follows the colon.
+func (a address) hasAmbiguousHost() bool {
+	endpoint, err := transport.NewEndpoint(a.url)
+	return err != nil || endpoint.Protocol != "ssh" || strings.ContainsAny(endpoint.User, "/:[") || strings.Contains(endpoint.Path, "@[")
+}
+
 // gitURL is the address as the git program takes it, which knows no port in the
 // short form of ssh.
 func (a address) gitURL() string {
+	if a.isSSH() && len(a.secrets) > 0 { // git would read a password as part of the user or the host
+		return a.shown
+	}
 	if host, port, path := a.ssh(); a.isSSH() && port != "" && !strings.Contains(a.url, "://") {
 		return "ssh://" + host + ":" + port + "/" + path
 	}
