@@ -16,12 +16,10 @@ const settleWait = 2 * time.Second
 // show a revoked token, or a network that does not require authentication yet.
 func (n *Node) behind() error {
 	rep := n.replicas.get(messages.Meta)
-	switch {
-	case rep != nil && rep.progress.settled.Load():
+	if rep != nil && rep.progress.settled.Load() {
 		return nil
-	case rep == nil && n.network() == "":
-		return nil // the node has no model, and has never had one
-	case rep == nil && n.identity == nil: // the reason names other nodes, so it is only for open networks
+	}
+	if n.identity == nil { // the reason can name other nodes, so a network with a secret hides it
 		if _, err := (localModel{n}).replica(); err != nil {
 			return err
 		}

@@ -152,7 +152,7 @@ func ended(token *messages.Object, now int64) bool {
 func (g *Guard) Identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := g.now()
-		if p.behind && needsPolicy(r.URL.Path) {
+		if p.behind && g.needsPolicy(p, r.URL.Path) {
 			p = g.awaitPolicy(r.Context())
 		}
 		if p.behind {

@@ -58,18 +58,28 @@ func (g *Guard) awaitPolicy(ctx context.Context) *policy {
 // for requests that do not pass through Identify.
 func (g *Guard) AwaitStartup(ctx context.Context) error { return g.undecided(g.awaitPolicy(ctx), nil) }
 
+// showsStatus reports whether a path is a health check or the metrics of a node that has neither a
+// network nor a secret to protect.
+func (g *Guard) showsStatus(p *policy, path string) bool {
+	_, ok := access.Of(path)
+	return ok && strings.Count(path, "/") == 1 && !p.founded && !g.closed(p)
+}
+
 // needsPolicy reports whether a path needs any decision. Health checks and the web UI's files do not.
-func needsPolicy(path string) bool {
+func (g *Guard) needsPolicy(p *policy, path string) bool {
 	rule, ok := access.Of(path)
-	return !(ok && rule.Public() && strings.Count(path, "/") == 1) && path != "/ui" && !strings.HasPrefix(path, "/ui/")
+	public := ok && rule.Public() && strings.Count(path, "/") == 1 || path == "/ui" || strings.HasPrefix(path, "/ui/")
+	return !public && !g.showsStatus(p, path)
 }
 
 // serveBehind serves the requests that a policy need not decide, and asks other clients to retry.
 func (g *Guard) serveBehind(next http.Handler, w http.ResponseWriter, r *http.Request, p *policy) {
 	switch {
+	case g.showsStatus(p, r.URL.Path):
+		next.ServeHTTP(w, r)
 	case r.Header.Get("Authorization") == "" && g.isLocalUser(r):
 		g.serveKnown(next, w, r, p, "")
-	case needsPolicy(r.URL.Path):
+	case g.needsPolicy(p, r.URL.Path):
 		refusal := rpc.ConnectError(r.URL.Path, messages.InfoOf(g.undecided(p, nil)))
 		_ = connect.NewErrorWriter().Write(w, r, refusal) // the client has disconnected
 	default:

@@ -16,7 +16,7 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// replayingModel is the replica of a node that is behind. It shows an open network.
+// replayingModel is the replica of a node that is behind. It is still empty.
 type replayingModel struct {
 	mu      sync.Mutex
 	changed chan struct{}
@@ -49,9 +49,10 @@ func (m *replayingModel) settle() {
 	m.changed, m.settled = make(chan struct{}), true
 }
 
+// replayingGuard returns the guard of a node that is behind, and has a network secret.
 func replayingGuard() (*Guard, *replayingModel) {
 	m := &replayingModel{changed: make(chan struct{})}
-	return New(Config{Model: m, Behind: m.behind}), m
+	return New(Config{Model: m, Behind: m.behind, Invites: struct{ Invites }{}}), m
 }
 
 // serve sends a request through Identify, to a handler that reports whether the sender is a stranger.
@@ -111,6 +112,18 @@ func TestRequestWaitsUntilTheNodeHasCaughtUp(t *testing.T) {
 		began := time.Now()
 		if got := serve(g, messagesconnect.ObjectsListProcedure, ""); got.Code != http.StatusOK || time.Since(began) != startupWait/2 {
 			t.Errorf("%d %s after %v", got.Code, got.Body, time.Since(began))
+		}
+	})
+}
+
+func TestNodeWithoutANetworkOrASecretShowsOnlyItsStatus(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &replayingModel{changed: make(chan struct{})}
+		g := New(Config{Model: m, Behind: m.behind})
+		for path, want := range map[string]int{"/readyz": http.StatusOK, "/metrics": http.StatusOK, messagesconnect.AccessWhoAmIProcedure: http.StatusServiceUnavailable} {
+			if got := serve(g, path, ""); got.Code != want || got.Body.String() == "stranger" {
+				t.Errorf("%s: %d %s", path, got.Code, got.Body)
+			}
 		}
 	})
 }
