@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 )
 
 var sample = Object{
@@ -92,5 +94,18 @@ lines: |-
 func TestBrokenJSONIsAnError(t *testing.T) {
 	if err := WriteJSON(&strings.Builder{}, Object{{"result", json.RawMessage(`{`)}}); err == nil {
 		t.Error("half an object was written")
+	}
+}
+
+func TestYAMLKeepsWhiteSpaceInText(t *testing.T) {
+	for _, want := range []string{"\tselect 1\n\tfrom orders\n", " a\nb ", "\na", "a\r\nb\r\n", "a\n\n"} {
+		var b strings.Builder
+		if err := WriteYAML(&b, Object{{"text", want}}); err != nil {
+			t.Fatal(err)
+		}
+		var got struct{ Text string }
+		if err := yaml.Unmarshal([]byte(b.String()), &got); err != nil || got.Text != want {
+			t.Errorf("got %q, %v; want %q", got.Text, err, want)
+		}
 	}
 }

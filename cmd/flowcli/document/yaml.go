@@ -78,6 +78,9 @@ func stringNode(s string) *yaml.Node {
 	case "y", "n", "yes", "no", "on", "off":
 		n.Style = yaml.DoubleQuotedStyle
 	}
+	if strings.HasPrefix(s, "\t") { // a block that starts with a tab cannot be read back
+		n.Style = yaml.DoubleQuotedStyle
+	}
 	if digits := strings.Trim(s, "0123456789"); strings.HasPrefix(digits, ":") {
 		n.Style = yaml.DoubleQuotedStyle
 	}

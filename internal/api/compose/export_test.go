@@ -21,3 +21,18 @@ func TestExportOfSomeNamesHasNoOthers(t *testing.T) {
 		t.Errorf("it gives %s, with the marks %v", text, seen)
 	}
 }
+
+func TestExportKeepsWhiteSpaceInText(t *testing.T) {
+	for _, want := range []string{"\tselect 1\n\tfrom orders\n", " a\nb ", "\na", "a\r\nb\r\n", "a\n\n"} {
+		written := &Document{Objects: []*Object{{
+			Reference: Reference{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop"},
+			Values:    map[string]string{"gitrepo": "file:///shop", "module": "shop", "description": want},
+		}}}
+		read, err := Read(written.YAML())
+		if err != nil {
+			t.Errorf("%q: %v", want, err)
+		} else if got := read.Objects[0].Values["description"]; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -53,6 +53,9 @@ func text(value string) *yaml.Node {
 	case "y", "n", "yes", "no", "on", "off":
 		n.Style = yaml.DoubleQuotedStyle
 	}
+	if strings.HasPrefix(value, "\t") { // a block that starts with a tab cannot be read back
+		n.Style = yaml.DoubleQuotedStyle
+	}
 	return n
 }
 
