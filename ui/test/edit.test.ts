@@ -143,7 +143,7 @@ test("a diamond is built with the keyboard and run", async () => {
       await press("Enter");
     }
     await page.getByRole("dialog").getByLabel("number").and(page.locator(":focus")).waitFor();
-    await press("7", "Enter");
+    await press("7", "Control+Enter");
     await page.getByRole("tab", { name: "Provenance" }).waitFor();
     await tab(/Provenance/);
     await press("Enter");

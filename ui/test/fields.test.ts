@@ -15,7 +15,7 @@ test("typed text becomes JSON of the declared type, with every digit", () => {
     ["integer", " +007 ", "7"], ["integer", "-0", "-0"], ["integer", "9223372036854775809", "9223372036854775809"],
     ["number", "1.0", "1.0"], ["number", ".5", "0.5"], ["number", "-.5", "-0.5"], ["number", "5.", "5"], ["number", "1E3", "1E3"], ["boolean", "false", "false"],
     ["string[]", "a, b\n\nc", '["a, b", "c"]'], ["integer[]", "1\n 2", "[1, 2]"],
-    ["", "ada", '"ada"'], ["", "12", "12"], ["", "007", '"007"'], ["object", '{"a": 1.0}', '{"a": 1.0}'],
+    ["", "ada", '"ada"'], ["", "\ta\nb \n", '"\\ta\\nb \\n"'], ["", "12", "12"], ["", "007", '"007"'], ["object", '{"a": 1.0}', '{"a": 1.0}'],
   ] as const) {
     const fields = typed(form({ x: { type } }), text);
     assert.deepEqual([errors(fields), inputOf(fields)], [[undefined], { data: `{"x": ${json}}` }], `${type}: ${text}`);
@@ -42,6 +42,11 @@ test("every value survives the switch from JSON to the form and back", () => {
   const values = ['""', '"a"', '"12"', '" a "', '"a\\nb"', '"a\\rb"', '"[1]"', '"null"', "null", "true", "12", "1.0", "9223372036854775809", "[]", '[""]', '["a\\nb"]', '["a", "b"]', "[1, 2]", '[1, "2"]', '{"a": [1, {"b": "]"}]}'];
   for (const type of ["", "string", "string null", "integer", "number", "boolean", "string[]", "integer[]", "object"])
     for (const json of values) assert.deepEqual(inputOf(withData(form({ x: { type } }), `[${json}]`) ?? []), { data: `{"x": ${json}}` }, `${type}: ${json}`);
+});
+
+test("a string with line breaks is shown as text, however long it is", () => {
+  for (const type of ["string", ""])
+    for (const text of [" a\n\tb\n", "a\r\nb", "select 1\n".repeat(1000)]) assert.equal(withData(form({ x: { type } }), JSON.stringify([text]))?.[0]?.text, text);
 });
 
 test("arguments that the form cannot show stay JSON", () => {

@@ -58,7 +58,7 @@ test("a reason for rejecting never approves, and Enter decides nothing", async (
   assert.ok(await page.getByRole("button", { name: "Approve" }).isDisabled());
   await page.getByRole("button", { name: "Reject", exact: true }).dblclick();
   await until("it has failed", async () => (await call(id)).state === "failed");
-  assert.deepEqual(decisions, [{ id, event: "refund", path: "", refuse: true, reason: "too expensive" }]);
+  assert.deepEqual(decisions, [{ id, event: "refund", path: "", refuse: true, reason: "too expensive\n" }]);
   await visitor.done(page);
 });
 

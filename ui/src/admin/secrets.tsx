@@ -6,6 +6,7 @@ import { Command, Empty, LiveData } from "../common/components";
 import { confirmAction } from "../common/confirmation";
 import { Table } from "../common/table";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { Time } from "../common/time";
 import { useLive } from "../live/live";
 import { href, Link, useQueryFlag } from "../router";
@@ -68,7 +69,7 @@ export function Secrets() {
         >
           <label>Name <input name="name" required autoCapitalize="off" /></label>
           <ValueInput label="Value" />
-          <label>Description (optional) <input name="description" /></label>
+          <label>Description (optional) <TextArea name="description" /></label>
         </FormDialog>
       )}
       {rotating && (

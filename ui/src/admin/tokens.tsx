@@ -7,6 +7,7 @@ import { confirmAction } from "../common/confirmation";
 import { useLimit } from "../common/limit";
 import { Table } from "../common/table";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { Time } from "../common/time";
 import type { Live } from "../live/live";
 import { FormDialog } from "./form-dialog";
@@ -60,7 +61,7 @@ export function Tokens({ live, users, me }: { live: Live<ListResponse>; users: O
             User
             <select name="user" defaultValue={me?.user}>{users.map(({ id, name }) => <option key={id}>{name}</option>)}</select>
           </label>
-          <label>Description <input name="description" placeholder="nightly import" /></label>
+          <label>Description <TextArea name="description" placeholder="nightly import" /></label>
           <label>
             Expires
             <select name="lifetime" defaultValue={90 * day}>

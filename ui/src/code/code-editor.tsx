@@ -5,6 +5,7 @@ import { HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from "@
 import { EditorView, highlightActiveLine, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { useEffect, useRef } from "react";
+import { keepLineEndings } from "../common/line-endings";
 
 const colors = HighlightStyle.define([
   { tag: tags.keyword, color: "var(--link)" },
@@ -59,11 +60,12 @@ export default function CodeEditor({ text, file = "", focus = true, changed, err
     // instead.
     const root = host.current!.shadowRoot ?? host.current!.attachShadow({ mode: "open" });
     const language = /\.[cm]?[jt]s$/.test(file) ? typescriptLanguage : file.endsWith(".py") || /^(async )?def /m.test(text) ? pythonLanguage : undefined;
+    let current = text;
     const extensions = [
       lineNumbers(), history(), highlightActiveLine(), highlightSpecialChars(), indentOnInput(), indentUnit.of(language === typescriptLanguage ? "  " : "    "), keymap.of([...defaultKeymap, ...historyKeymap]), theme, typeOver,
       language ? [language, syntaxHighlighting(colors)] : [],
       EditorView.contentAttributes.of({ "aria-label": "Source code", tabindex: "0" }), // marks the scrolling content as reachable by keyboard
-      EditorView.updateListener.of((update) => update.docChanged && onChange.current(update.state.doc.toString())),
+      EditorView.updateListener.of((update) => update.docChanged && onChange.current((current = keepLineEndings(current, update.state.doc.toString())))),
     ];
     const editor = (view.current = new EditorView({ doc: text, root, parent: root, extensions }));
     if (focus) editor.focus();

@@ -17,7 +17,7 @@ export function isJSON(text: string): boolean {
  * asJSON encodes plain text as a JSON string. Input that starts like JSON is left unchanged, so that a syntax error
  * in it is reported.
  */
-export const asJSON = (typed: string): string => (isJSON(typed) || /^\s*[[{"]/.test(typed) ? typed : JSON.stringify(typed.trim()));
+export const asJSON = (typed: string): string => (isJSON(typed) || /^\s*[[{"]/.test(typed) ? typed : JSON.stringify(typed));
 
 /** Member is an element of an array, or a property of an object with its name. `json` is its value. */
 export interface Member {

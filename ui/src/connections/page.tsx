@@ -126,7 +126,8 @@ async function save(type: ConnectionType, of: ObjectJSON | undefined, value: (na
     for (const { name: variable, secret } of type.variables) {
       const [text, existing] = [value(variable), secrets.get(variable)];
       if (!existing && (!secret || env.has(variable))) {
-        if (text.trim()) env.set(variable, text.trim());
+        if (text === env.get(variable)?.replace(/[\r\n]/g, "")) continue; // unchanged, because an input drops line breaks
+        if (text.trim()) env.set(variable, secret ? text : text.trim());
         else env.delete(variable);
       } else if (text && existing) {
         await callApi("Objects/Update", { kind: "KIND_SECRET", name: existing, object: { kind: "KIND_SECRET", secret: { value: text } }, fields: ["secret.value"] });

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { plugLabel, plugTypes } from "../flow/plug-types";
 import { find, put, type Change, type Draft, type Item, type Value } from "./draft";
 import type { Picked } from "./canvas";
@@ -10,7 +11,7 @@ interface Field {
   key: string;
   label: string;
   hint?: string;
-  form?: "switch" | "number";
+  form?: "switch" | "number" | "text";
 }
 
 /** The most common socket settings. The others can be edited as YAML. */
@@ -21,7 +22,7 @@ const socketFields: Field[] = [
   { key: "cron", label: "Schedule", hint: "30 6 * * 1-5" },
   { key: "timezone", label: "Time zone", hint: "UTC" },
   { key: "ordered", label: "One call at a time, in order", form: "switch" },
-  { key: "description", label: "Description" },
+  { key: "description", label: "Description", form: "text" },
 ];
 const processorFields: Field[] = [
   { key: "branch", label: "Branch", hint: "default branch" },
@@ -191,23 +192,28 @@ function Fields({ fields, item, set }: { fields: Field[]; item: Item; set: (key:
             <input type="checkbox" checked={item[key] === true} onChange={(event) => set(key, event.target.checked || undefined)} /> {label}
           </label>
         ) : (
-          <TextField key={`${item.name} ${key}`} label={label} hint={hint ?? ""} value={item[key]} done={(text) => set(key, form === "number" && /^\d{1,15}$/.test(text) ? Number(text) : text)} />
+          <TextField key={`${item.name} ${key}`} label={label} hint={hint ?? ""} freeText={form === "text"} value={item[key]} done={(text) => set(key, form === "number" && /^\d{1,15}$/.test(text) ? Number(text) : text)} />
         ),
       )}
     </div>
   );
 }
 
-/** TextField is an input that updates the draft on blur or Enter, not on every keystroke. */
-function TextField({ label, hint, value, done }: { label: string; hint: string; value: Value | undefined; done: (text: string) => void }) {
+/** TextField updates the draft on blur, not on every keystroke. A setting is trimmed and also applied on Enter, but free text is not. */
+function TextField({ label, hint, freeText, value, done }: { label: string; hint: string; freeText: boolean; value: Value | undefined; done: (text: string) => void }) {
   const before = value === undefined || value === null ? "" : String(value);
   const [text, setText] = useState(before);
   useEffect(() => setText(before), [before]);
-  const leave = () => text.trim() !== before && done(text.trim());
+  const next = freeText ? text : text.trim();
+  const leave = () => text !== before && next !== before && done(next);
   return (
     <label>
       {label}
-      <input value={text} placeholder={hint} onChange={(event) => setText(event.target.value)} onBlur={leave} onKeyDown={(event) => event.key === "Enter" && leave()} />
+      {freeText ? (
+        <TextArea value={text} change={setText} onBlur={leave} />
+      ) : (
+        <input value={text} placeholder={hint} onChange={(event) => setText(event.target.value)} onBlur={leave} onKeyDown={(event) => event.key === "Enter" && leave()} />
+      )}
     </label>
   );
 }

@@ -3,7 +3,7 @@ import { callApi, toApiError, type ApiError } from "../api/client";
 import type { CallInfo, Explanation, FlowSocket } from "../api/messages";
 import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, shortId } from "../common/call";
 import { ActionButton } from "../common/action";
-import { Copy, Empty, ErrorMessage, shellQuote, LiveData, State } from "../common/components";
+import { Copy, Empty, ErrorMessage, LiveData, State } from "../common/components";
 import { indentJSON, Text } from "../common/text";
 import { between, Since, Time } from "../common/time";
 import { useCall } from "../live/call";
@@ -14,8 +14,10 @@ import { WorkflowActions } from "../workflow/actions";
 import { useReturned, useRun } from "../waterfall/run";
 import { RunView } from "../waterfall/view";
 import { RunDialog } from "../run/form";
+import { runCommand } from "../run/snippets";
 import { shortCommit } from "../code/commit";
 import { confirmAction } from "../common/confirmation";
+import { isJSON } from "../common/json";
 import { CompareCalls } from "./call-compare";
 import { Remedy, useSocket } from "./call-links";
 import { SideBySide } from "../common/side-by-side";
@@ -132,14 +134,15 @@ function Actions({ call, workflow, socket }: { call: CallInfo; workflow: CallInf
   const cancel = () => {
     callApi("Tasks/CancelCall", { id: call.id ?? "", reason: "in the web UI" }).then(refresh, (e: unknown) => setError(toApiError(e)));
   };
-  const command = `flowcli run ${shellQuote(call.socket ?? "")} --data ${shellQuote(asData(call.arguments, socket))}`;
+  const data = asData(call.arguments, socket);
   return (
     <div className="actions">
       {workflow && <WorkflowActions call={workflow} />}
       {call.isWorkflow || (workflow && !over) ? null : over ? <ActionButton permission="RUN_TASK" on={call.socket} className={workflow ? "" : "main"} aria-keyshortcuts="r" onClick={() => setSending(true)}>{retryVerb(call)}…</ActionButton> : <ActionButton permission="CANCEL_TASK" on={call.socket} onClick={() => confirmAction("Cancel this call?", "Work that the call has already done is not rolled back.", "Cancel call", cancel)}>Cancel</ActionButton>}
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
-      {!call.isWorkflow && <Copy text={command} label="Copy as command" />}
-      {sending && <RunDialog verb={retryVerb(call)} socket={call.socket ?? ""} data={asData(call.arguments, socket)} close={() => setSending(false)} />}
+      {/* flowcli would send arguments that have no JSON form as one string. */}
+      {!call.isWorkflow && isJSON(data) && <Copy text={runCommand(call.socket ?? "", data)} label="Copy as command" />}
+      {sending && <RunDialog verb={retryVerb(call)} socket={call.socket ?? ""} data={data} close={() => setSending(false)} />}
       {error && <ErrorMessage error={error} />}
     </div>
   );

@@ -2,6 +2,7 @@ import { useEffect, useState } from "react";
 import type { SelectResponse } from "../api/messages";
 import { ErrorMessage, Skeleton } from "../common/components";
 import { count } from "../common/count";
+import { csvLine } from "../common/csv";
 import { download } from "../common/download";
 import { membersOf } from "../common/json";
 import { useLimit } from "../common/limit";
@@ -55,8 +56,6 @@ function Result({ statement }: { statement: string }) {
 
 /** textOf returns a JSON value as a cell shows it. Numbers keep every digit, and null is empty. */
 const textOf = (json: string): string => (json === "null" ? "" : json.startsWith('"') ? (JSON.parse(json) as string) : json);
-
-const csvLine = (cells: string[]): string => `${cells.map((cell) => (/[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(",")}\n`;
 
 function Rows({ columns = [], rows = [], more: truncated }: SelectResponse) {
   const [shown, more] = useLimit(rows, 100);

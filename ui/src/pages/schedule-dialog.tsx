@@ -4,6 +4,7 @@ import type { ScheduleInfo } from "../api/messages";
 import { refresh } from "../live/live";
 import { useOnce } from "../live/query";
 import { Dialog, ErrorMessage } from "../common/components";
+import { TextArea } from "../common/text-area";
 import { Ticks } from "./schedule-ticks";
 
 const maxSuggestions = 30;
@@ -19,7 +20,7 @@ export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => 
   const [error, setError] = useState<ApiError>();
   const schedule = () => {
     setError(undefined);
-    const socket = { cron: cron.trim(), timezone: timezone.trim(), scheduleData: scheduleData.trim(), scheduleType: "CRON", scheduled: true, schedulePaused: of?.state === "paused" };
+    const socket = { cron: cron.trim(), timezone: timezone.trim(), scheduleData: scheduleData.trim() && scheduleData, scheduleType: "CRON", scheduled: true, schedulePaused: of?.state === "paused" };
     const fields = ["cron", "timezone", "schedule_data", "schedule_type", "scheduled", "schedule_paused"].map((field) => `socket.${field}`);
     callApi("Objects/Update", { kind: "KIND_SOCKET", name: name.trim(), object: { kind: "KIND_SOCKET", socket }, fields }).then(() => (refresh(), close()), (e: unknown) => setError(toApiError(e)));
   };
@@ -48,7 +49,7 @@ export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => 
         <Ticks cron={cron.trim()} timezone={timezone.trim()} />
         <label>
           Arguments, as JSON
-          <input className="mono" value={scheduleData} placeholder="Default: the tick's time, if the function takes an argument" onChange={(event) => setData(event.target.value)} />
+          <TextArea className="mono" spellCheck={false} value={scheduleData} placeholder="Default: the tick's time, if the function takes an argument" change={setData} />
         </label>
         {error && <ErrorMessage error={error} />}
         <footer>

@@ -106,7 +106,7 @@ export function inputOf(fields: Field[]): Input {
   return named.length === 0 ? { data: `[${positional.join(", ")}]` } : { positional, named: Object.fromEntries(named) };
 }
 
-/** A longer value is easier to edit as JSON. */
+/** A longer list or object is easier to edit as JSON. */
 const maxText = 2000;
 
 /** withValue fills a field. If its usual control cannot show the value exactly, the field switches to JSON. */
@@ -115,9 +115,9 @@ function withValue(field: Field, json: string): Field {
   const plain = (one: string): string => (one.startsWith('"') ? (JSON.parse(one) as string) : one);
   const text = control.endsWith("[]") && json.startsWith("[") ? membersOf(json).map((item) => plain(item.json)).join("\n") : plain(json);
   const candidate = { ...field, control, text };
-  const oneLine = !/[\r\n]/.test(text) || (control.endsWith("[]") && !text.includes("\r"));
+  const editable = !(control.endsWith("[]") ? /\r/ : /\r(?!\n)/).test(text); // a text area shows CR as a line break
   const expected = json.startsWith('"') ? JSON.stringify(text) : json;
-  return isGiven(candidate) && oneLine && (field.choices?.includes(text) ?? true) && encode(candidate).json === expected ? candidate : { ...field, control: "json", text: json };
+  return isGiven(candidate) && editable && (field.choices?.includes(text) ?? true) && encode(candidate).json === expected ? candidate : { ...field, control: "json", text: json };
 }
 
 /** withData fills fields from JSON arguments. It returns undefined if the form cannot show all of them. */
@@ -127,7 +127,7 @@ export function withData(fields: Field[], data: string): Field[] | undefined {
   const members = membersOf(/^[[{]/.test(text) ? text : `[${text}]`);
   const byPosition = fields.filter(({ passing }) => passing !== "name");
   const values = new Map(members.map(({ name, json }, i) => [name === undefined ? byPosition[i] : fields.find((field) => field.name === name), json]));
-  if (values.has(undefined) || members.some(({ json }) => json.length > maxText)) return undefined;
+  if (values.has(undefined) || members.some(({ json }) => json.length > maxText && !json.startsWith('"'))) return undefined;
   return fields.map((field) => (values.has(field) ? withValue(field, values.get(field) ?? "") : { ...field, control: controlOf(field.type), text: "" }));
 }
 

@@ -7,6 +7,7 @@ import { asData } from "../common/call";
 import { copyText, Dialog, Skeleton } from "../common/components";
 import { Menu } from "../common/menu";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { useOnce } from "../live/query";
 import { href, navigate } from "../router";
 import { errorOf, fieldsOf, inputOf, typeInWords, warningsOf, withData, type Field, type Input } from "./fields";
@@ -138,21 +139,22 @@ function Editor({ verb, socket, data = "", sent, related, children }: Props & { 
 /** FieldInput edits the text of one field. */
 export function FieldInput({ field: { name, type, preset, control, text, choices, description }, error, change }: { field: Field; error: string | undefined; change: (text: string) => void }) {
   const id = useId();
-  const common = { id, value: text, "aria-invalid": !!error, "aria-describedby": `${id}-type ${id}-help ${id}-error`, onChange: (event: { target: { value: string } }) => change(event.target.value) };
+  const common = { id, value: text, "aria-invalid": !!error, "aria-describedby": `${id}-type ${id}-help ${id}-error` };
+  const typing = { ...common, autoComplete: "off", autoCapitalize: "off", spellCheck: false, placeholder: preset && `default: ${preset}` };
   const hint = control === "json" ? (type ? `${typeInWords(type)}, as JSON` : "JSON or text") : control.endsWith("[]") ? `${typeInWords(type)}, one per line` : typeInWords(type);
   return (
     <div className="field">
       <label htmlFor={id}><Text>{name}</Text></label>
       <span id={`${id}-type`} className="muted">{hint}{preset === undefined && " · required"}</span>
       {control === "boolean" || (choices && control !== "json") ? (
-        <select {...common}>
+        <select {...common} onChange={({ target }) => change(target.value)}>
           <option value="">{preset === undefined ? "" : `default: ${preset}`}</option>
           {(choices ?? ["true", "false"]).map((choice) => <option key={choice} value={choice}>{choice}</option>)}
         </select>
-      ) : control.endsWith("[]") || (control === "json" && /object|array|\[\]/.test(type)) ? (
-        <textarea {...common} rows={3} spellCheck={false} placeholder={preset && `default: ${preset}`} />
+      ) : control === "integer" || control === "number" ? (
+        <input {...typing} onChange={({ target }) => change(target.value)} />
       ) : (
-        <input {...common} autoComplete="off" autoCapitalize="off" spellCheck={false} placeholder={preset && `default: ${preset}`} />
+        <TextArea {...typing} className={control === "json" ? "mono" : ""} change={change} />
       )}
       {description && <span id={`${id}-help`} className="help muted"><Text>{description}</Text></span>}
       <span id={`${id}-error`} className="bad">{error}</span>

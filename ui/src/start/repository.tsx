@@ -4,6 +4,7 @@ import { ActionButton, useAction } from "../common/action";
 import { Command, shellQuote } from "../common/components";
 import { count } from "../common/count";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { useSetTrail } from "../frame/trail";
 import { inspectModule, signature, spawn, type FunctionJSON } from "../pages/spawn";
 import { href, navigate } from "../router";
@@ -95,7 +96,7 @@ function Deployment({ source: { gitrepo, branch, modules } }: { source: Source }
             {functions.map(({ socket }) => <option key={socket}>{socket}</option>)}
           </select>
         </label>
-        {socket && <label>Arguments, as JSON<input className="mono" value={data} onChange={(event) => setData(event.target.value)} placeholder={'[2, 3] or {"one": 2, "two": 3}'} /></label>}
+        {socket && <label>Arguments, as JSON<TextArea className="mono" spellCheck={false} value={data} change={setData} placeholder={'[2, 3] or {"one": 2, "two": 3}'} /></label>}
       </div>
       <div className="actions">
         <ActionButton permission="ADD_PROCESSOR" on={modules[0]?.module} className="main" disabled={busy}>{busy ? "Deploying…" : socket ? "Deploy and run" : "Deploy"}</ActionButton>

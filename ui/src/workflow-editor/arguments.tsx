@@ -2,6 +2,7 @@ import { useState } from "react";
 import { ErrorMessage, Skeleton } from "../common/components";
 import { membersOf } from "../common/json";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { useOnce } from "../live/query";
 import { errorOf, fieldsOf, inputOf, typeInWords, withData, type Field } from "../run/fields";
 import { keysOf, objectOf, textOf } from "./document";
@@ -81,21 +82,25 @@ function ValueField({ id, field: declared, json, change }: { id: string; field: 
   const blank: Field = { ...declared, passing: "name" };
   const [field, setField] = useTyped(json, (): Field => (json === undefined ? blank : (withData([blank], objectOf({ [blank.name]: json }))?.[0] ?? { ...blank, control: "json", text: json })));
   const error = field.text.trim() ? errorOf(field, [field]) : undefined;
-  const onChange = ({ target }: { target: { value: string } }) => {
-    const typed = { ...field, text: target.value };
+  const setText = (text: string) => {
+    const typed = { ...field, text };
     const next = typed.text.trim() && errorOf(typed, [typed]) ? json : membersOf(inputOf([typed]).data ?? "{}")[0]?.json;
     setField(typed, next);
     if (next !== json) change(next);
   };
-  const common = { id, value: field.text, onChange, "aria-invalid": !!error, placeholder: declared.preset && `default: ${declared.preset}`, spellCheck: false, autoComplete: "off" };
+  const common = { id, value: field.text, "aria-invalid": !!error, placeholder: declared.preset && `default: ${declared.preset}`, spellCheck: false, autoComplete: "off", autoCapitalize: "off" };
   return (
     <>
       {field.control === "boolean" || (field.choices && field.control !== "json") ? (
-        <select id={id} value={field.text} onChange={onChange}>
+        <select id={id} value={field.text} onChange={({ target }) => setText(target.value)}>
           <option value="">{common.placeholder}</option>
           {(field.choices ?? ["true", "false"]).map((choice) => <option key={choice} value={choice}>{choice}</option>)}
         </select>
-      ) : field.control.endsWith("[]") || field.control === "json" ? <textarea {...common} rows={field.control === "json" ? 1 : 3} /> : <input {...common} />}
+      ) : field.control === "integer" || field.control === "number" ? (
+        <input {...common} onChange={({ target }) => setText(target.value)} />
+      ) : (
+        <TextArea {...common} className={field.control === "json" ? "mono" : ""} change={setText} />
+      )}
       {error && <small className="bad">{error}</small>}
     </>
   );

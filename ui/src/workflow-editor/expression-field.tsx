@@ -2,6 +2,7 @@ import { createContext, useContext, useId, useLayoutEffect, useRef, useState, ty
 import type { EvaluateRequest, Location } from "../api/messages";
 import { firstLine } from "../common/call";
 import { tokensOf } from "../common/json";
+import { keepLineEndings, withLineFeeds } from "../common/line-endings";
 import { Text } from "../common/text";
 import { useOnce } from "../live/query";
 import { complete, tokenize, tokenizeTemplate, type Completion } from "./expression";
@@ -28,7 +29,9 @@ interface Props {
 }
 
 /** ExpressionField edits an expression, with highlighting, completion, and a preview of its value in the chosen run. */
-export function ExpressionField({ id, field, text, placeholder, change }: Props) {
+export function ExpressionField({ id, field, text: stored, placeholder, change: store }: Props) {
+  const text = withLineFeeds(stored);
+  const change = (edited: string) => store(keepLineEndings(stored, edited));
   const { scope: outer, preview, fault } = useContext(SurroundingsContext);
   const key = field.startsWith("with.") ? "value" : field.startsWith("switch.") ? "if" : field;
   const scope = key === "filter" ? { ...outer, item: Array.isArray(outer.prev) ? (outer.prev[0] as unknown) : undefined } : outer;
@@ -39,7 +42,7 @@ export function ExpressionField({ id, field, text, placeholder, change }: Props)
     if (caret.current !== undefined) area.current?.setSelectionRange(caret.current, caret.current);
     caret.current = undefined;
   });
-  const result = useOnce("Workflows/Evaluate", preview && text.trim() ? { ...preview, expression: text, key } : undefined, { debounce: 300 }).data;
+  const result = useOnce("Workflows/Evaluate", preview && text.trim() ? { ...preview, expression: stored, key } : undefined, { debounce: 300 }).data;
   // The last valid value stays visible while the user types.
   const [valid, setValid] = useState<{ value: string; run: string | undefined }>();
   if (result?.value && (result.value !== valid?.value || valid.run !== preview?.id)) setValid({ value: result.value, run: preview?.id });

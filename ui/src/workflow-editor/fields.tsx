@@ -1,6 +1,7 @@
 import { useId, useState, type ReactNode } from "react";
-import { isJSON } from "../common/json";
+import { isJSON, tokensOf } from "../common/json";
 import { Text } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { textOf, withKeys, type Step } from "./document";
 
 /** Edit is a step, and the function that replaces it. Consecutive changes with the same field name are undone together. */
@@ -34,12 +35,13 @@ export function Toggle<T extends string>({ label, options, value, choose }: { la
 /** useTyped keeps what the user has typed for a JSON value, even if it is unfinished, until something else changes the value. */
 export function useTyped<T>(json: string | undefined, format: () => T): [typed: T, set: (typed: T, json: string | undefined) => void] {
   const [last, setLast] = useState<{ typed: T; json: string | undefined }>();
-  const same = (a = "", b = "") => a.replace(/\s/g, "") === b.replace(/\s/g, ""); // the document respaces nested values
+  const same = (a = "", b = "") => tokensOf(a).join("") === tokensOf(b).join(""); // the document respaces nested values
   return [last && (last.json === json || (/^[[{]/.test(json ?? "") && same(last.json, json))) ? last.typed : format(), (typed, json) => setLast({ typed, json })];
 }
 
 const encoders = {
   text: (text: string) => JSON.stringify(text),
+  name: (text: string) => JSON.stringify(text),
   /** A number, or a duration such as 90s. The node rejects text that the key does not accept. */
   number: (text: string) => (/^-?(0|[1-9]\d*)(\.\d+)?$/.test(text.trim()) ? text.trim() : JSON.stringify(text.trim())),
   names: (text: string) => JSON.stringify(text.split(",").map((name) => name.trim()).filter(Boolean)),
@@ -64,15 +66,15 @@ export function Setting({ edit, name, label, type, placeholder, hint, end, empty
   const json = edit.step.keys[name];
   const [text, setText] = useTyped(json, () => (type === "json" ? (json ?? "") : type === "names" && json?.startsWith("[") ? (JSON.parse(json) as unknown[]).join(", ") : textOf(json)));
   const invalid = text.trim() !== "" && encoders[type](text) === undefined;
-  const onChange = ({ target: { value } }: { target: { value: string } }) => {
+  const change = (value: string) => {
     const next = value.trim() ? (encoders[type](value) ?? json) : empty;
     setText(value, next);
     if (next !== json) setKey(edit, name, next);
   };
-  const common = { value: text, placeholder, onChange, spellCheck: false, autoComplete: "off", "aria-invalid": invalid };
+  const common = { value: text, placeholder, spellCheck: false, autoComplete: "off", "aria-invalid": invalid };
   return (
     <Labelled label={label} end={end} hint={invalid ? <span className="bad">Enter valid JSON. The draft keeps the last valid value.</span> : hint}>
-      {(id) => (type === "json" ? <textarea id={id} rows={3} {...common} /> : <input id={id} {...common} />)}
+      {(id) => (type === "json" || type === "text" ? <TextArea id={id} {...common} className={type === "json" ? "mono" : ""} change={change} /> : <input id={id} {...common} onChange={({ target }) => change(target.value)} />)}
     </Labelled>
   );
 }

@@ -113,7 +113,7 @@ function Settings({ edit }: { edit: Edit }) {
       return (
         <>
           <Setting edit={edit} name="title" label="Title" type="text" placeholder="Release payout" hint="Reviewers see the title and the incoming value." />
-          <Setting edit={edit} name="event" label="Event name" type="text" empty='""' hint="Permissions and flowcli refer to the approval by this name." />
+          <Setting edit={edit} name="event" label="Event name" type="name" empty='""' hint="Permissions and flowcli refer to the approval by this name." />
           <Choice edit={edit} name="gives" label="Result" options={{ input: "The incoming value", answer: "The reviewer's answer", both: "A list of both" }} />
           <Setting edit={edit} name="form" label="Form for the answer" type="json" hint="Optional. A JSON Schema of an object." />
         </>

@@ -7,6 +7,7 @@ import { isDurable } from "../common/call";
 import { Dialog, ErrorMessage } from "../common/components";
 import { asJSON } from "../common/json";
 import { Text, Value } from "../common/text";
+import { TextArea } from "../common/text-area";
 import { navigate, href } from "../router";
 import { errorOf, inputOf } from "../run/fields";
 import { FieldInput } from "../run/form";
@@ -57,7 +58,7 @@ export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; await
       )}
       <label>
         Reason for rejecting (optional)
-        <input value={reason} onChange={(event) => setReason(event.target.value)} placeholder="too expensive" />
+        <TextArea value={reason} change={setReason} placeholder="too expensive" />
       </label>
       {rejecting && <p className="muted">Clear the reason to approve.</p>}
       {error && <ErrorMessage error={error} />}
