@@ -70,9 +70,11 @@ func (g *Group) KeepsApplied() bool {
 // replayToFloor applies the entries that the state lost in a crash. Raft must not be running. It
 // passes the same entries again later, and the applier skips them.
 func (g *Group) replayToFloor() error {
-	g.applier.events = observe(nil) // as for entries that the state had not lost
+	g.applier.events = observe(nil) // the observer is not notified of entries from earlier boots
 	defer g.applier.events.close()
-	for index := g.Applied() + 1; index <= g.applier.floor.index; index++ {
+	// A snapshot can end with barriers, which no state reflects and which the log may not have.
+	first := max(g.Applied(), g.snapshots.marker.Load().index) + 1
+	for index := first; index <= g.applier.floor.index; index++ {
 		var l raft.Log
 		err := g.guard.read(index, &l)
 		if errors.Is(err, raft.ErrLogNotFound) {
