@@ -61,6 +61,7 @@ type Config struct {
 	Alive    func(messages.NodeID) bool
 	NameOf   func(messages.NodeID) string
 	Go       func(func()) // starts a goroutine that the node waits for
+	Detected func()       // called when a peer reports that this disk was rolled back; may be nil
 }
 
 // Guard decides with which peers this node's replicas may elect leaders.
@@ -119,6 +120,9 @@ func (g *Guard) run() {
 		case other := <-g.connected:
 			g.check(other, nil)
 		case <-g.found:
+			if g.config.Detected != nil {
+				g.config.Detected()
+			}
 			g.CaughtUp() // the node may have caught up already
 		case <-g.ctx.Done():
 			return

@@ -44,19 +44,20 @@ func (n *Node) closeNew() error {
 // trusts reports whether only admins can change code that runs as the node's user.
 func (n *Node) trusts() bool { return n.apart.Load() || n.place.directory.Identity().Closing }
 
-// aboutToClose reports whether this node is about to record that its new network is closed. It
-// cannot do that while a node of an earlier release keeps the feature level too low.
+// aboutToClose reports whether this node is about to enable authentication in its new network.
+// It cannot do that while a node of an earlier release keeps the feature level too low.
 func (n *Node) aboutToClose() bool {
 	if !n.place.directory.Identity().Closing {
 		return false
 	}
-	level, _ := see(n, func(v kv.View) uint32 { // level 0 if the model cannot be read
-		if next, _ := model.NextFeatureLevel(v); awaitsFirstLevel(v) {
-			return next
+	about, _ := see(n, func(v kv.View) bool { // false if the model cannot be read
+		level := model.FeatureLevel(v)
+		if awaitsFirstLevel(v) {
+			level, _ = model.NextFeatureLevel(v)
 		}
-		return model.FeatureLevel(v)
+		return level >= messages.LevelAccess && !model.ReadAccess(v).Closed
 	})
-	return level >= messages.LevelAccess
+	return about && n.wantedAccess() == model.Closed
 }
 
 // setAccess applies the access mode that was requested at startup or bootstrap.

@@ -14,7 +14,8 @@ type progress struct {
 	goal    atomic.Uint64 // what the group had committed after that; 0: not known
 	reached atomic.Bool   // and it is applied
 	known   atomic.Bool   // and the group's living voters know of this boot
-	settled atomic.Bool   // requests may be decided with its state; only for the meta group
+	settled atomic.Bool   // the meta group's replica has caught up, and may decide requests
+	resumed atomic.Bool   // the meta group's replica may decide requests with the state of its last boot
 }
 
 // Current says whether the replica has applied all that its group had committed

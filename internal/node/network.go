@@ -299,7 +299,7 @@ func (n *Node) configurations() map[messages.GroupID]cluster.Configuration {
 		out[id] = r
 	}
 	if n.aboutToClose() {
-		delete(out, messages.Meta) // another node with a replica would find the network open
+		delete(out, messages.Meta) // another node with a replica would not require authentication yet
 	}
 	return out
 }

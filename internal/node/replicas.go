@@ -121,7 +121,7 @@ func (r *replicas) add(c raftstore.GroupConfig, o observer) error {
 	n.tasks.Go(func() { n.watchFailure(rep) })
 	n.tasks.Go(func() { n.becomeCurrent(rep) })
 	if c.ID == messages.Meta {
-		n.tasks.Go(func() { n.settleAlone(rep) })
+		n.tasks.Go(func() { n.resumeAlone(rep) })
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 func (n *Node) startRollbackGuard(c *closers) (err error) {
 	n.rollback, err = rollback.Start(n.stopping, rollback.Config{
 		Self: n.self, Directory: n.place.directory, Restored: n.config.Restored, Peers: n.peers, Logger: n.log,
-		Replicas: n.replicaPositions, Stored: n.storedGroups, NameOf: n.nameOf, Go: n.tasks.Go,
+		Replicas: n.replicaPositions, Stored: n.storedGroups, NameOf: n.nameOf, Go: n.tasks.Go, Detected: n.changes.announce,
 		Alive: func(id messages.NodeID) bool { return n.alive()[id] },
 		Current: func(id messages.GroupID) bool {
 			rep := n.replicas.get(id)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -152,4 +153,28 @@ func TestRevokedTokenStaysRevokedAfterACrashWithoutAQuorum(t *testing.T) {
 		return status == http.StatusOK
 	})
 	stop()
+}
+
+func TestNodeStopsDecidingWhenAPeerReportsItsRolledBackDisk(t *testing.T) {
+	w, _ := started(t, 3)
+	witness, rolled := w.Nodes[1], w.Nodes[2]
+	succeeds(t, rolled.Stop())
+	execute(t, ".", "cp", "-a", rolled.Data, rolled.Data+".snapshot")
+	start(t, rolled)
+	awaitReady(t, w, 1)
+	KillAll(w.Nodes)
+	succeeds(t, rolled.Wipe())
+	succeeds(t, os.Rename(rolled.Data+".snapshot", rolled.Data))
+
+	responds := func(status int) func() bool {
+		return func() bool {
+			return statusOf(t.Context(), rolled, "flow_unknown_token", messagesconnect.AccessWhoAmIProcedure, `{}`) == status
+		}
+	}
+	start(t, rolled)
+	eventually(t, "the lone node to decide requests", responds(http.StatusUnauthorized))
+	start(t, witness)
+	eventually(t, "the node to stop deciding requests", responds(http.StatusServiceUnavailable))
+	start(t, w.Nodes[0])
+	eventually(t, "the node to decide requests again", responds(http.StatusUnauthorized))
 }

@@ -162,11 +162,11 @@ func (g *Guard) AllowChanges(ctx context.Context, m *messages.ApplyChanges) erro
 
 func (g *Guard) allow(ctx context.Context, p *policy, rule access.Rule, m proto.Message) error {
 	c := known(ctx)
-	if err := g.undecided(p, c); err != nil {
-		return err
-	}
-	if rule.Public() || c == nil && !g.closed(p) {
+	if rule.Public() { // Identify has rejected the logins of a node that is behind
 		return nil
+	}
+	if err := g.undecided(p, c); err != nil || c == nil && !g.closed(p) {
+		return err
 	}
 	who, err := g.identify(p, c)
 	if err != nil || !g.closed(p) || who.mayAll() { // a workflow's needs depend on its whole tree

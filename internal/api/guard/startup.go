@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // startupWait limits how long a request waits for a node that is behind.
@@ -66,10 +67,11 @@ func (g *Guard) showsStatus(p *policy, path string) bool {
 }
 
 // needsPolicy reports whether a path needs any decision. Health checks and the web UI's files do not.
+// Nor does an invite, which depends only on the secret, and may bring the node that a quorum lacks.
 func (g *Guard) needsPolicy(p *policy, path string) bool {
 	rule, ok := access.Of(path)
 	public := ok && rule.Public() && strings.Count(path, "/") == 1 || path == "/ui" || strings.HasPrefix(path, "/ui/")
-	return !public && !g.showsStatus(p, path)
+	return !public && path != messagesconnect.AccessJoinProcedure && !g.showsStatus(p, path)
 }
 
 // serveBehind serves the requests that a policy need not decide, and asks other clients to retry.

@@ -93,11 +93,11 @@ func TestNodeThatIsBehindDecidesNothing(t *testing.T) {
 	})
 }
 
-func TestHealthChecksOfANodeThatIsBehindRevealNothingAndDoNotWait(t *testing.T) {
+func TestHealthChecksAndInvitesDoNotWaitForANodeThatIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, _ := replayingGuard()
 		began := time.Now()
-		for _, path := range []string{"/", "/healthz", "/readyz", "/ui", "/ui/assets/index.js"} {
+		for _, path := range []string{"/", "/healthz", "/readyz", "/ui", "/ui/assets/index.js", messagesconnect.AccessJoinProcedure} {
 			if got := serve(g, path, ""); got.Code != http.StatusOK || got.Body.String() != "stranger" || time.Since(began) > 0 {
 				t.Errorf("%s: %d %q after %v", path, got.Code, got.Body, time.Since(began))
 			}
