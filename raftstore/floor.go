@@ -13,7 +13,7 @@ var floorKey = []byte("flow.floor")
 // floor is the index below which a replica's state never falls, even after a crash.
 //
 // The state is durable only up to its last flush, and raft does not store its commit index. Without
-// a floor, a restarted replica therefore shows an older state until it hears from a leader.
+// a floor, a restarted replica therefore shows an older state until a leader contacts it.
 type floor struct {
 	stable *votes
 
@@ -44,8 +44,8 @@ func (f *floor) raise(index uint64) error {
 	return f.stable.SetUint64(floorKey, index)
 }
 
-// KeepApplied makes the replica remember how far it has applied its log, from now on and in later
-// boots. OpenGroup then restores that state, and needs no quorum to do so. It costs one more synced
+// KeepApplied makes the replica record how far it has applied its log, in this boot and in later
+// ones. OpenGroup then restores that state, and needs no quorum to do so. It costs one more synced
 // write for each batch of entries.
 func (g *Group) KeepApplied() error {
 	f := g.applier.floor
