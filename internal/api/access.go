@@ -17,6 +17,7 @@ import (
 type Access struct {
 	Closed  func() bool   // closes the network until the model records its access mode; may be nil
 	Behind  func() error  // returns an error while the model is too old to decide requests; may be nil
+	Joined  func() bool   // reports whether the node belongs to a network; may be nil
 	Founder string        // OS user of the node, who needs no token over loopback; if empty, everyone needs one
 	Invites guard.Invites // nil if the network has no secret
 	// Seal encrypts a value for one purpose before it is written to a log. It is nil if secrets are
@@ -33,7 +34,7 @@ type Access struct {
 // guard returns the guard's configuration, except for the functions that read calls.
 func (c Config) guard(cluster Cluster, reader *backend.Reader) guard.Config {
 	return guard.Config{
-		Model: reader, Closed: c.Access.Closed, Behind: c.Access.Behind, Founder: c.Access.Founder, Invites: c.Access.Invites, Seal: c.Access.Seal, Rotate: c.Access.Rotate, Name: c.Name,
+		Model: reader, Closed: c.Access.Closed, Behind: c.Access.Behind, Joined: c.Access.Joined, Founder: c.Access.Founder, Invites: c.Access.Invites, Seal: c.Access.Seal, Rotate: c.Access.Rotate, Name: c.Name,
 		Secret: c.Access.Secret, Nodes: c.Access.Nodes, LoginAt: c.Access.LoginAt, Logger: c.Logger,
 		Latest: func(ctx context.Context) error {
 			return reader.Latest(ctx, nil, func(kv.View, uint64) error { return nil })

@@ -287,7 +287,8 @@ func (n *Node) url() string {
 
 // access returns the API's authentication settings.
 func (n *Node) access() api.Access {
-	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Behind: n.behind, Seal: n.Seal, Secret: n.Secret, Nodes: broadcaster{n}, LoginAt: n.loginAt}
+	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Seal: n.Seal, Secret: n.Secret, Nodes: broadcaster{n}, LoginAt: n.loginAt}
+	a.Behind, a.Joined = n.behind, func() bool { return n.network() != "" }
 	if n.config.trustsLocal() {
 		a.Founder = systemUser()
 	}

@@ -53,6 +53,9 @@ type Config struct {
 	// Behind returns a temporary error while the replica may be too old to decide requests, as after a
 	// crash. Model.Changed signals when it stops doing so. It may be nil.
 	Behind func() error
+	// Joined reports whether the node belongs to a network. Requests do not wait for a node that is
+	// still looking for one. If it is nil, the node has joined.
+	Joined func() bool
 	// Latest waits until the replica has applied all acknowledged changes.
 	Latest func(ctx context.Context) error
 	// Call returns a call by its ID.
@@ -86,6 +89,7 @@ type Config struct {
 // Guard authorizes requests. The zero Guard allows every method that has a rule.
 type Guard struct {
 	config   Config
+	started  time.Time // by the monotonic clock, not Config.Now
 	latest   atomic.Pointer[reading]
 	reading  sync.Mutex
 	decides  bool // the model has recorded that the network is closed; guarded by reading
@@ -107,7 +111,7 @@ func New(config Config) *Guard {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
-	return &Guard{config: config, logins: newLogins(), used: make(chan string, maxRenewals), visitors: visitors{since: config.Now()},
+	return &Guard{config: config, started: time.Now(), logins: newLogins(), used: make(chan string, maxRenewals), visitors: visitors{since: config.Now()},
 		oidc: oidc.New(config.Now), exchanges: make(chan struct{}, maxExchanges)}
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// startupWait limits how long a request waits for a node that is behind.
+// startupWait is how long after its start a node holds requests while it is behind. Later requests are
+// rejected immediately. Clients take a slow response for progress, and would otherwise retry forever.
 const startupWait = 3 * time.Second
 
 var errCatchingUp = messages.Errorf(messages.Unavailable, "call", "", "the node is catching up with the network; try again shortly")
@@ -34,13 +35,13 @@ func (g *Guard) undecided(p *policy, c *caller) error {
 	return errCatchingUp
 }
 
-// awaitPolicy returns the current policy. If the node is behind, it first waits up to startupWait.
+// awaitPolicy returns the current policy. During startupWait, it first waits while the node is behind.
 func (g *Guard) awaitPolicy(ctx context.Context) *policy {
 	p := g.now()
-	if !p.behind {
+	if !p.behind || g.config.Joined != nil && !g.config.Joined() {
 		return p
 	}
-	ctx, cancel := context.WithTimeout(ctx, startupWait)
+	ctx, cancel := context.WithDeadline(ctx, g.started.Add(startupWait))
 	defer cancel()
 	for {
 		changed := g.config.Model.Changed()

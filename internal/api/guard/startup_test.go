@@ -119,10 +119,22 @@ func TestRequestWaitsUntilTheNodeHasCaughtUp(t *testing.T) {
 func TestNodeWithoutANetworkOrASecretShowsOnlyItsStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &replayingModel{changed: make(chan struct{})}
-		g := New(Config{Model: m, Behind: m.behind})
+		g, began := New(Config{Model: m, Behind: m.behind, Joined: func() bool { return false }}), time.Now()
 		for path, want := range map[string]int{"/readyz": http.StatusOK, "/metrics": http.StatusOK, messagesconnect.AccessWhoAmIProcedure: http.StatusServiceUnavailable} {
-			if got := serve(g, path, ""); got.Code != want || got.Body.String() == "stranger" {
-				t.Errorf("%s: %d %s", path, got.Code, got.Body)
+			if got := serve(g, path, ""); got.Code != want || got.Body.String() == "stranger" || time.Since(began) > 0 {
+				t.Errorf("%s: %d %s after %v", path, got.Code, got.Body, time.Since(began))
+			}
+		}
+	})
+}
+
+func TestNodeThatStaysBehindRejectsImmediately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, _ := replayingGuard()
+		for _, want := range []time.Duration{startupWait, 0} {
+			began := time.Now()
+			if got := serve(g, messagesconnect.ObjectsListProcedure, ""); got.Code != http.StatusServiceUnavailable || time.Since(began) != want {
+				t.Errorf("%d after %v, want 503 after %v", got.Code, time.Since(began), want)
 			}
 		}
 	})
