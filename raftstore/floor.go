@@ -44,7 +44,7 @@ func (f *floor) raise(index uint64) error {
 	return f.stable.SetUint64(floorKey, index)
 }
 
-// KeepApplied makes the replica record how far it has applied its log, in this boot and in later
+// KeepApplied starts recording how far the replica has applied its log, in this boot and in later
 // ones. OpenGroup then restores that state, and needs no quorum to do so. It costs one more synced
 // write for each batch of entries.
 func (g *Group) KeepApplied() error {

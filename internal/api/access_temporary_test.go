@@ -148,7 +148,7 @@ func TestOIDCSessionManagesUsersButItsTemporaryTokenDoesNot(t *testing.T) {
 	p.answers(short, "Objects/Create", addUser, 403, "temporary token")
 	p.answers(session, "Objects/Create", addUser, 200, "")
 
-	// The next login would create a deleted user again, and no longer disabled.
+	// If a disabled user were deleted, the next login would create an enabled one.
 	bob := p.logIn(claims{"sub": "2", "preferred_username": "bob", "groups": []string{"ops"}}).User
 	p.answers(short, "Objects/Update", enableUser(bob, false), 200, "")
 	p.answers(short, "Objects/Delete", `{"kind": "KIND_USER", "name": "`+bob+`"}`, 403, "temporary token")
