@@ -42,6 +42,29 @@ func TestEachWaitGetsOneAnswer(t *testing.T) {
 	want(t, "unread", w.journal("f").UnreadEvents, 1)
 }
 
+func TestAnswerDuringATurnSatisfiesOnlyOneOfTwoEqualWaits(t *testing.T) {
+	// begin sends answers while a turn runs. That turn then waits for the same event twice.
+	begin := func(t *testing.T, answers ...string) world {
+		w := newWorld(t)
+		w.suspend(w.begin("f"), &messages.Changes{Awaits: awaits("go").Awaits, More: true})
+		for _, a := range answers {
+			w.Do(answerOf("f", "go", a, a))
+		}
+		w.suspend(w.turn("f"), awaits("go", "go"))
+		return w
+	}
+	t.Run("the other wait stays open", func(t *testing.T) {
+		w := begin(t, "1")
+		w.turn("f", "go 1")
+		want(t, "open waits", len(w.Get("f").Awaits), 1)
+	})
+	t.Run("the other wait takes the next answer", func(t *testing.T) {
+		w := begin(t, "1", "2", "3")
+		w.turn("f", "go 1", "go 2")
+		want(t, "unread", w.journal("f").UnreadEvents, 1)
+	})
+}
+
 func TestRepeatedAnswerCountsOnce(t *testing.T) {
 	w := newWorld(t)
 	w.suspend(w.begin("f"), awaits("go"))
