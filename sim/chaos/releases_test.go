@@ -29,6 +29,9 @@ const releases = "testdata/releases"
 
 var release = flag.String("release", "", "keep the data of TestReleasedDataOpenWhole in testdata/releases, under this name")
 
+// workFiles has a file for each release whose data includes actors, durable calls and blobs.
+var workFiles = map[string]string{"4327f9fa": releases + "/4327f9fa/work.json"}
+
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.
 const heldSocket = "held.do_this"
 
@@ -81,6 +84,9 @@ func opensWhole(t *testing.T, archive string) {
 		if call[0] == heldSocket && call[1] == "queued" {
 			l.ended(id, "finished")
 		}
+	}
+	if file, ok := workFiles[filepath.Base(filepath.Dir(archive))]; ok {
+		l.continuesWork(file)
 	}
 }
 

@@ -1,0 +1,91 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// releasedWork is the content of a release's work.json. It identifies stored work that the current
+// build must be able to read or continue.
+type releasedWork struct {
+	WaitingWorkflow string // waits for the event approved
+	FailedWorkflow  string
+	DurableCall     string // kept.fulfil("order-7"), which waits for the event approved
+	DelayedCall     string
+	DelayedUntil    int64  // in Unix microseconds
+	BlobCall        string // its result is a blob
+	BlobSHA256      string
+	GeneratorCall   string // kept.count(3)
+}
+
+// continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
+// exist, with three items and a reminder.
+func (l *lab) continuesWork(file string) {
+	text, err := os.ReadFile(file)
+	l.must(err)
+	var work releasedWork
+	l.must(json.Unmarshal(text, &work))
+	l.wantStoredResults(work)
+	l.wantActorState()
+	l.wantWorkflowsToContinue(work)
+
+	if call := l.call(work.DelayedCall); call.Held != "delayed" || call.NotBefore != work.DelayedUntil {
+		l.t.Errorf("the delayed call is held as %q until %d, want %d", call.Held, call.NotBefore, work.DelayedUntil)
+	}
+	if held := l.call(work.DurableCall).Held; held != "suspended" {
+		l.t.Errorf("the durable call is held as %q, want it suspended", held)
+	}
+	l.approve(work.DurableCall, new(`"ada"`))
+	l.wantText("the durable call's result", l.ended(work.DurableCall, "finished").GetResult(), `["reserved order-7","ada",{"tea":1}]`)
+	l.wantCalls("kept.reserve", 1) // the replay must not repeat a completed step
+}
+
+func (l *lab) wantStoredResults(work releasedWork) {
+	data := l.download(l.call(work.BlobCall).GetResult())
+	l.wantText("the blob's SHA-256", fmt.Sprintf("%x", sha256.Sum256(data)), work.BlobSHA256)
+	var items []string
+	for item, err := range l.c.Items(l.t.Context(), work.GeneratorCall, 0) {
+		l.must(err)
+		items = append(items, string(item))
+	}
+	l.wantText("the generator's items", strings.Join(items, " "), "0 1 2")
+}
+
+func (l *lab) wantActorState() {
+	l.gives("kept.Cart.count", `["ada"]`, "3")
+	info, err := l.c.Actor("kept.Cart", "ada").Info(l.t.Context())
+	l.must(err)
+	if len(info.Reminders) != 1 || info.Reminders[0].Method != "empty" {
+		l.t.Errorf("the actor has the reminders %v, want one for the method empty", info.Reminders)
+	}
+}
+
+func (l *lab) wantWorkflowsToContinue(work releasedWork) {
+	l.approve(work.WaitingWorkflow, nil)
+	l.wantText("the waiting workflow's result", l.ended(work.WaitingWorkflow, "finished").GetResult(), `"Do this String: TEXT:order 7"`)
+	rerun, err := l.c.Rerun(l.t.Context(), &messages.RerunRequest{Id: work.FailedWorkflow})
+	l.must(err)
+	for _, id := range []string{work.FailedWorkflow, rerun.Id} {
+		l.wantText("the error of workflow "+id, l.ended(id, "failed").GetError().GetType(), "ValueError")
+	}
+}
+
+func (l *lab) approve(id string, data *string) {
+	l.t.Helper()
+	_, err := l.c.Answer(l.t.Context(), &messages.AnswerRequest{Id: id, Event: "approved", Data: data})
+	l.must(err)
+}
+
+func (l *lab) wantText(what, got, want string) {
+	l.t.Helper()
+	if got != want {
+		l.t.Errorf("%s: got %s, want %s", what, got, want)
+	}
+}
