@@ -377,7 +377,8 @@ async def large(last):
 func TestACallEndsWhileOthersSubmit(t *testing.T) {
 	all := lanes(t, 3, 3, `
 import asyncio, socket
-from elasticcode import Socket, _client, connect
+from elasticcode import Socket, connect
+from elasticcode._transport import _client
 silent = socket.create_server(("127.0.0.1", 0))
 connect("127.0.0.1:%d" % silent.getsockname()[1])
 stop = False

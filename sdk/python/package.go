@@ -5,5 +5,5 @@ import "embed"
 
 // Package contains the package's source files.
 //
-//go:embed elasticcode/*.py
+//go:embed elasticcode/*.py elasticcode/*/*.py
 var Package embed.FS

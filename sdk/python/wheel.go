@@ -14,7 +14,7 @@ import (
 
 // installed contains the package and the compatibility modules for pyfi.
 //
-//go:embed elasticcode/*.py elasticcode/py.typed pyfi/client/*.py pyfi/client/*/*.py pyfi/db/*.py
+//go:embed elasticcode/*.py elasticcode/*/*.py elasticcode/py.typed pyfi/client/*.py pyfi/client/*/*.py pyfi/db/*.py
 var installed embed.FS
 
 //go:embed pyproject.toml

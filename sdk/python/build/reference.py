@@ -40,18 +40,22 @@ The page uses these [terms](../concepts.md):
 
 # Each section has a title, the module that users import from, and its definitions as module.name.
 SECTIONS = (
-    ("Calls", "elasticcode", "socket.Socket result.Result _progress.Progress _items.Items _mux.flush"),
-    ("Connections", "elasticcode", "_client.connect _client.Network"),
+    ("Calls", "elasticcode", "socket.Socket result.Result _results._progress.Progress _results._items.Items _background._mux.flush"),
+    ("Connections", "elasticcode", "_transport._client.connect _transport._client.Network"),
     (
         "Workflows",
         "elasticcode",
         "tree.Tree tree.pipeline tree.parallel tree.funnel tree.segment tree.sleep tree.event tree.expr tree.switch tree.value tree.filter_items tree.template",
     ),
     ("Actors", "elasticcode", "actors.actor actors.readonly actors.Actor"),
-    ("Files, arrays and tables", "elasticcode", "_files.File _files.Directory _files.Blob _tags.blob _uploads.upload _batching.batched"),
+    (
+        "Files, arrays and tables",
+        "elasticcode",
+        "_values._files.File _values._files.Directory _values._files.Blob _values._tags.blob _transport._uploads.upload _functions._batching.batched",
+    ),
     ("Hooks of apps", "elasticcode", "_lifecycle.on_start _lifecycle.around_call"),
-    ("Webhooks", "elasticcode", "_webhook.webhook _webhook.Request _webhook.Response"),
-    ("Durable functions", "elasticcode", "_durable.durable _durable.continue_as_new"),
+    ("Webhooks", "elasticcode", "_functions._webhook.webhook _functions._webhook.Request _functions._webhook.Response"),
+    ("Durable functions", "elasticcode", "_functions._durable.durable _functions._durable.continue_as_new"),
     ("Inside a function", "elasticcode", "call.task call.this_call call.Call errors.Retry"),
     (
         "Errors",
@@ -59,7 +63,7 @@ SECTIONS = (
         "errors.FlowError errors.Refused errors.NotFound errors.Gone errors.Full errors.Denied errors.Unreachable errors.Timeout "
         "errors.RemoteError errors.Cancelled errors.Expired errors.Quarantined errors.TimeLimit",
     ),
-    ("Testing", "elasticcode.testing", "testing.local testing.Local testing.Refusal _local_calls.Stalled _node.node _node.Node"),
+    ("Testing", "elasticcode.testing", "testing.local testing.Local testing.Refusal _testing._local_calls.Stalled _testing._node.node _testing._node.Node"),
     ("Declaring objects", "elasticcode.network", "network.declare network.Declared network.Queue network.Processor network.Endpoint network.Plug"),
     ("Class decorators", "elasticcode.decorators", "decorators.processor decorators.socket decorators.plug _objects.ProcessorBase"),
 )
@@ -73,7 +77,7 @@ Function = (ast.FunctionDef, ast.AsyncFunctionDef)
 
 
 def source(module: str) -> str:
-    return (PACKAGE / f"{module}.py").read_text("utf-8")
+    return (PACKAGE / f"{module.replace('.', '/')}.py").read_text("utf-8")
 
 
 def fill(text: str, first: str = "", rest: str = "") -> str:
@@ -172,7 +176,7 @@ def blocks() -> Iterator[str]:
         if "." in package:
             yield from docstring(package, ast.parse(source(package.partition(".")[2])))
         for entry in entries.split():
-            module, name = entry.split(".")
+            module, name = entry.rsplit(".", 1)
             text = source(module)
             # The last definition is the implementation. Earlier ones are overloads.
             node = [each for each in ast.parse(text).body if isinstance(each, (ast.ClassDef, *Function)) and each.name == name][-1]

@@ -12,32 +12,45 @@ This example makes a call, and then runs a workflow. The workflow continues even
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from . import _process  # noqa: F401 (it records the process that imported the package)
-from ._durable import continue_as_new, durable
+from ._background import _process  # noqa: F401 (it records the process that imported the package)
+from ._functions._durable import continue_as_new, durable
 from ._lifecycle import around_call, on_start
-from ._tags import blob
+from ._values._tags import blob
 from .actors import Actor, actor, readonly
 from .call import Call, task, this_call
 from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound, Quarantined, Refused, RemoteError, Retry, TimeLimit, Timeout, Unreachable
 
 if TYPE_CHECKING:
-    from ._batching import batched
-    from ._client import Network, connect
-    from ._files import Blob, Directory, File
-    from ._items import Items
-    from ._mux import flush
-    from ._progress import Progress
-    from ._uploads import upload
-    from ._webhook import Request, Response, webhook
+    from ._background._mux import flush
+    from ._functions._batching import batched
+    from ._functions._webhook import Request, Response, webhook
+    from ._results._items import Items
+    from ._results._progress import Progress
+    from ._transport._client import Network, connect
+    from ._transport._uploads import upload
+    from ._values._files import Blob, Directory, File
     from .result import Result
     from .socket import Socket
     from .tree import Tree, event, expr, filter_items, funnel, parallel, pipeline, segment, sleep, switch, template, value
 
 # The client is slow to import, and a module that only uses @task does not need it.
-_LATER = {"Network": "_client", "connect": "_client", "flush": "_mux", "Items": "_items", "Progress": "_progress", "Result": "result", "Socket": "socket"}
-_LATER.update(dict.fromkeys(("Tree", "event", "expr", "filter_items", "funnel", "parallel", "pipeline", "segment", "sleep", "switch", "template", "value"), "tree"))
-_LATER.update(dict.fromkeys(("Request", "Response", "webhook"), "_webhook"), batched="_batching")
-_LATER.update(dict.fromkeys(("Blob", "Directory", "File"), "_files"), upload="_uploads")
+_LATER = {
+    name: module
+    for module, names in {
+        "_background._mux": "flush",
+        "_functions._batching": "batched",
+        "_functions._webhook": "Request Response webhook",
+        "_results._items": "Items",
+        "_results._progress": "Progress",
+        "_transport._client": "Network connect",
+        "_transport._uploads": "upload",
+        "_values._files": "Blob Directory File",
+        "result": "Result",
+        "socket": "Socket",
+        "tree": "Tree event expr filter_items funnel parallel pipeline segment sleep switch template value",
+    }.items()
+    for name in names.split()
+}
 
 
 def __getattr__(name: str) -> Any:

@@ -17,10 +17,10 @@ from celery.app.utils import find_app
 from celery.utils.time import rate
 from kombu.common import Broadcast
 
-from . import _celery_beat, _celery_messages
-from ._celery_backend import Backend
-from ._celery_executor import Executor
-from ._celery_transport import Transport
+from ._celery import _beat, _messages
+from ._celery._backend import Backend
+from ._celery._broker import Transport
+from ._celery._executor import Executor
 from .errors import Refused
 
 _MIN_VERSION = (5, 3)
@@ -63,10 +63,10 @@ def load(manifest: Manifest) -> None:
         manifest.add(name, _function(executor, task))
         limit = _rate_limit(task) if not app.conf.worker_disable_rate_limits else ""
         for queue in queues:
-            manifest.socket(_celery_messages.socket_name(manifest.prefix, queue, name), name, retries=0, ratelimit=limit)
+            manifest.socket(_messages.socket_name(manifest.prefix, queue, name), name, retries=0, ratelimit=limit)
     if isinstance(app.backend, Backend) and app.conf.task_default_queue in queues:
         manifest.add(_STORE_METHOD, _store_method, kind="FUNCTION_READONLY_METHOD")
-        manifest.socket(_celery_messages.STORE, _STORE_METHOD, expire=math.ceil(1000 * (app.backend.expires or 0)))
+        manifest.socket(_messages.STORE, _STORE_METHOD, expire=math.ceil(1000 * (app.backend.expires or 0)))
     if manifest.options.get("beat") == "true":
         _add_beat(app, manifest)
     for warning in _warnings(app, [] if selected else queues):
@@ -88,7 +88,7 @@ def _check_settings(app: Any, prefix: str) -> None:
         raise Refused(
             'the Celery application is not configured to send its tasks to Flow; set broker_transport = "elasticcode.celery:Transport" (CELERY_BROKER_TRANSPORT in Django)'
         )
-    if _celery_messages.prefix_of(app.conf.broker_transport_options) != prefix:
+    if _messages.prefix_of(app.conf.broker_transport_options) != prefix:
         raise Refused(f'--prefix does not match the prefix in the Celery settings; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
     if app.conf.task_protocol != 2:
         raise Refused("task protocol 1 is not supported; set task_protocol = 2")
@@ -150,15 +150,15 @@ def _rate_limit(task: Any) -> str:
 
 
 def _add_beat(app: Any, manifest: Manifest) -> None:
-    entries = _celery_beat.entries(app)
+    entries = _beat.entries(app)
 
     def publish(entry: str) -> str:
         """Publishes the task of an entry in beat_schedule."""
-        return _celery_beat.publish(app, entries[entry])
+        return _beat.publish(app, entries[entry])
 
     manifest.add(_BEAT_FUNCTION, publish)
     for name, entry in sorted(entries.items()):
-        manifest.socket(_celery_messages.socket_name(manifest.prefix, "beat", name), _BEAT_FUNCTION, **_celery_beat.socket_fields(app, name, entry))
+        manifest.socket(_messages.socket_name(manifest.prefix, "beat", name), _BEAT_FUNCTION, **_beat.socket_fields(app, name, entry))
 
 
 def _warnings(app: Any, default_queues: list[str]) -> Iterator[str]:

@@ -7,14 +7,14 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from ._node import Node
+    from ._testing._node import Node
 
 
 def _flow_node() -> Iterator[Node]:
     """A real ElasticCode node for the test session. flow_node.spawn("my.module") deploys a module from the current
     directory.
     """
-    from ._node import node  # imported late, since pytest loads its plugins on every run
+    from ._testing._node import node  # imported late, since pytest loads its plugins on every run
 
     with node() as running:
         yield running

@@ -20,7 +20,8 @@ from collections.abc import Sequence
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
-from . import _scope, _time
+from ._durable import _scope
+from ._values import _time
 from .errors import Refused
 
 if TYPE_CHECKING:
@@ -31,8 +32,8 @@ if TYPE_CHECKING:
 
     from typing_extensions import ParamSpec
 
-    from ._replay import Execution
-    from ._transaction import Transaction
+    from ._durable._replay import Execution
+    from ._durable._transaction import Transaction
     from .result import Result
     from .socket import Socket
     from .tree import Tree
@@ -141,7 +142,7 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
 
     def mark(function: Any) -> Any:
         if convert:
-            from ._convert import converting  # slow to import
+            from ._values._convert import converting  # slow to import
 
             function = converting(function)
         if hasattr(function, "__qualname__") and isinstance(getattr(function, "__dict__", None), dict):
@@ -166,7 +167,7 @@ class _Methods:
     def bind(self, name: str) -> Callable[..., Any]:
         def method(*a: Any, **k: Any) -> Any:
             if self._socket is None:
-                from ._convert import result_converter
+                from ._values._convert import result_converter
                 from .socket import Socket
 
                 socket = Socket(self._function)
@@ -186,9 +187,9 @@ def _progress_details(message: str, data: Any) -> bytes:
         raise Refused(f"a progress message must be a string, got {type(message).__name__}; pass other values as data=")
     text = ""
     if data is not None:
-        from . import _values  # slow to import
+        from ._transport import _encoding  # slow to import
 
-        text = _values.encode(data, "the progress data")
+        text = _encoding.encode(data, "the progress data")
     details = (text + "\n" + message).encode("utf-8", "backslashreplace")
     if len(details) - 1 > _MAX_PROGRESS:
         raise Refused(f"the progress message and data are too large: {len(details) - 1} bytes (limit {_MAX_PROGRESS})")
@@ -292,7 +293,7 @@ class Call:
         `name` is a file name, such as `roc.png`. For bytes, its extension selects the media type. An artifact replaces
         an earlier one with the same name. A call can have 100 artifacts.
         """
-        from ._uploads import add_artifact  # slow to import
+        from ._transport._uploads import add_artifact  # slow to import
 
         if (running := _scope.current.get()) is not None and running.durable:
             raise Refused("a @durable function cannot store an artifact (an output file); call a @task function that stores it")
@@ -300,7 +301,7 @@ class Call:
 
     def temp_dir(self) -> Path:
         """Creates an empty directory for the files that this call returns. It is removed after the result is sent."""
-        from ._files import temporary_directory  # slow to import
+        from ._values._files import temporary_directory  # slow to import
 
         return temporary_directory()
 

@@ -6,7 +6,7 @@
 `flowcli spawn --celery MODULE` then replaces `celery worker`. See docs/guides/celery.md.
 """
 
-from ._celery_backend import Backend
-from ._celery_transport import NotSupported, Transport
+from ._celery._backend import Backend
+from ._celery._broker import NotSupported, Transport
 
 __all__ = ["Backend", "NotSupported", "Transport"]

@@ -15,7 +15,7 @@ import sys
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ._time import seconds
+from ._values._time import seconds
 
 
 class FlowError(Exception):

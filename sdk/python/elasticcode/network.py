@@ -12,7 +12,7 @@ import warnings
 from collections.abc import Mapping
 from typing import Any
 
-from . import _client
+from ._transport import _client
 from .errors import Refused
 from .socket import Socket
 

@@ -12,15 +12,20 @@ from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
-from . import _client, _hints, _mux, _notebook, _scope, _tags, _time, _values
-from ._group import ENDS, Group, Listener
-from ._items import Items
-from ._members import Members
-from ._progress import Progress, progress_of
+from . import _hints
+from ._background import _mux
+from ._background._group import ENDS, Group, Listener
+from ._durable import _scope
+from ._results import _notebook
+from ._results._items import Items
+from ._results._members import Members
+from ._results._progress import Progress, progress_of
+from ._transport import _client, _encoding
+from ._values import _tags, _time
 from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
 if TYPE_CHECKING:
-    from ._files import File
+    from ._values._files import File
 
 R = TypeVar("R")
 
@@ -126,7 +131,7 @@ class Result(Generic[R]):
         files.
         """
         call = self._now() if self._local() else self._ask("Tasks/GetCall", {"id": self.id})
-        files: dict[str, File] = _values.decode(call.get("artifacts") or "{}", self._group.network, "File")
+        files: dict[str, File] = _encoding.decode(call.get("artifacts") or "{}", self._group.network, "File")
         return files
 
     def _now(self) -> Mapping[str, Any]:
@@ -158,7 +163,7 @@ class Result(Generic[R]):
             raise error
         call = self._call
         assert call is not None
-        value = _values.decode(call.get("result", "null"), self._group.network)
+        value = _encoding.decode(call.get("result", "null"), self._group.network)
         return cast(R, value if self._convert is None else self._convert(value))
 
     result = get
@@ -381,7 +386,7 @@ class Result(Generic[R]):
 
     def question(self, event: str, *, path: str = "") -> Any:
         """Returns the input of an event that the workflow is waiting for, such as the order to approve."""
-        return _values.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"], self._group.network)
+        return _encoding.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"], self._group.network)
 
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
         """Answers an event of a workflow or durable function. If the event has not been reached yet, the answer is kept
@@ -389,7 +394,7 @@ class Result(Generic[R]):
         """
         if not isinstance(event, str):
             raise Refused(f"the first argument of answer() must be the event's name, as in answer(NAME, {event!r}); to list the event names, print result.awaits")
-        with _values.uploaded(value, self._group.network or _client.current()) as data:
+        with _encoding.uploaded(value, self._group.network or _client.current()) as data:
             self._answer(event, path, data=data)
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:
@@ -421,7 +426,7 @@ class Result(Generic[R]):
         request = {"id": old["id"], **origin, "key": _client.new_key(), "sameCode": same_code}
         with contextlib.ExitStack() as uploads:
             if given is not ...:
-                request["data"] = uploads.enter_context(_values.uploaded(given, self._group.network or _client.current()))
+                request["data"] = uploads.enter_context(_encoding.uploaded(given, self._group.network or _client.current()))
             sent = self._ask("Workflows/Rerun", request)
         if sent.get("warning"):
             warnings.warn(sent["warning"], stacklevel=2)

@@ -10,7 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
-from . import _children, _client, _dispatch, _hints, _mux, _time, _values
+from . import _hints
+from ._background import _mux
+from ._calls import _children, _dispatch
+from ._transport import _client, _encoding
+from ._values import _time
 from .errors import FlowError, Refused
 from .result import Result
 from .tree import Expression, Sockets, Tree, elements_of, list_of, with_expressions
@@ -138,13 +142,13 @@ class Socket(Sockets, Generic[P, R]):
             if "notBefore" in options:
                 raise Refused("options() cannot combine at= with retry options or timelimit=; use delay= instead of at=, or configure retries and the time limit on the socket")
             delay = options.pop("delay", 0)
-            options["workflow"] = _values.encode({"pipeline": [{"sleep": delay / 1000}, step]} if delay else step, request=options)
+            options["workflow"] = _encoding.encode({"pipeline": [{"sleep": delay / 1000}, step]} if delay else step, request=options)
             return options, None
         request = {"socket": self.name, **self._options}
         if not (a and k):
-            return request, _values.encode(k or a, "an argument", request)
-        request["positional"] = [_values.encode(v, request=request) for v in a]
-        request["named"] = {name: _values.encode(v, request=request) for name, v in k.items()}
+            return request, _encoding.encode(k or a, "an argument", request)
+        request["positional"] = [_encoding.encode(v, request=request) for v in a]
+        request["named"] = {name: _encoding.encode(v, request=request) for name, v in k.items()}
         if len(k) > 1:
             request["order"] = list(k)
         return request, None
@@ -261,8 +265,8 @@ class Socket(Sockets, Generic[P, R]):
         if not self._policy:
             request, data = {"socket": self.name, **self._options}, []
             for element in elements:
-                data.append(_values.encode([element], "an argument", request))
-                if _values.UPLOADS in request:
+                data.append(_encoding.encode([element], "an argument", request))
+                if _encoding.UPLOADS in request:
                     break
             else:
                 return [self._typed(result) for result in _dispatch.submit_all(request, data)]

@@ -32,12 +32,13 @@ from datetime import timedelta
 from types import ModuleType
 from typing import Any, Callable, NamedTuple, Union
 
-from . import _check, _client, _signature, _values
-from ._check import at as _at
-from ._local_calls import LocalCall, Method, Scheduler, Stalled, arguments_of, encode, is_durable, outside_loop, request_for
-from ._node import Node, node
-from ._time import milliseconds
-from ._transaction import Rejected, actor_name, bounded
+from ._durable._transaction import Rejected, actor_name, bounded
+from ._testing import _check, _signature
+from ._testing._check import at as _at
+from ._testing._local_calls import LocalCall, Method, Scheduler, Stalled, arguments_of, encode, is_durable, outside_loop, request_for
+from ._testing._node import Node, node
+from ._transport import _client, _encoding
+from ._values._time import milliseconds
 from .actors import Actor, methods_of
 from .call import _local, _local_artifacts, _local_checkpoints
 from .errors import NotFound, Refused, RemoteError
@@ -102,7 +103,7 @@ class _Appended:
         self._checkpoint = bounded(encode(value, "checkpoint"), "checkpoint")
 
     def last(self) -> Any:
-        return _values.decode(self._checkpoint.decode())
+        return _encoding.decode(self._checkpoint.decode())
 
     def drain(self, generator: Generator[Any, Any, Any]) -> Any:
         with contextlib.closing(generator):
@@ -139,7 +140,7 @@ class Local(_client.Here):
 
     def state(self, actor: Actor[Any]) -> dict[str, Any] | None:
         """Returns an actor's committed state, or `None` if it has none."""
-        state: dict[str, Any] | None = _values.decode(self._scheduler.states.get((actor._name, str(actor._id)), "null"))
+        state: dict[str, Any] | None = _encoding.decode(self._scheduler.states.get((actor._name, str(actor._id)), "null"))
         return state
 
     @property
@@ -224,7 +225,7 @@ class Local(_client.Here):
         run = self._run.set({"FLOW_TRACKING": answer["id"], "FLOW_ATTEMPT": "1", "flowparent": answer["id"] if "workflow" in request else ""})
         try:
             if "workflow" in request:
-                given = _values.decode(request["data"]) if "data" in request else _NOTHING
+                given = _encoding.decode(request["data"]) if "data" in request else _NOTHING
                 value = self._workflow(request["workflow"], given)
             else:
                 value = self._single(request["socket"], *arguments_of(request), appended)
@@ -237,7 +238,7 @@ class Local(_client.Here):
             self._run.reset(run)
 
     def _workflow(self, document: str, given: Any) -> Any:
-        root = _values.decode(document)
+        root = _encoding.decode(document)
         if given is _NOTHING and isinstance(root, dict):
             given = root.get("data", _NOTHING)
         _check.check(root, self.functions, given is not _NOTHING)
@@ -267,7 +268,7 @@ class Local(_client.Here):
         self._wait(call)
         assert call.outcome is not None
         if "result" in call.outcome:
-            return _values.decode(call.outcome["result"])
+            return _encoding.decode(call.outcome["result"])
         error = call.outcome["error"]
         failed = _Failed(error["type"], error.get("message", ""), path)
         failed.details, failed.failure["traceback"] = error, error.get("traceback", "")
@@ -305,7 +306,7 @@ class Local(_client.Here):
         except Refused as refusal:
             raise _Failed("bad_result", str(refusal), path) from None
         if not isinstance(value, Tree):
-            return _values.decode(text)
+            return _encoding.decode(text)
         try:
             return self._workflow(text, given)
         except Refused as refusal:

@@ -15,12 +15,16 @@ from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
-from . import _children, _client, _dispatch, _hints, _input, _scope, _time, _values
+from . import _hints
+from ._calls import _children, _dispatch, _input
+from ._durable import _scope
+from ._transport import _client, _encoding
+from ._values import _time
 from .errors import Refused, remote_error
 from .result import Result
 
 if TYPE_CHECKING:
-    from ._replay import Execution
+    from ._durable._replay import Execution
 
 _MAX_EVENT_NAME = 80  # bytes, as messages.MaxName
 
@@ -113,7 +117,7 @@ def elements_of(over: Iterable[Any], frames: int = 2) -> Iterator[Any]:
     if isinstance(over, os.PathLike):
         raise Refused(f"{over!r} is a file path, not a list: to use its lines, pass path.read_text('utf-8-sig').splitlines()")
     if type(over).__name__ == "DataFrame":  # iterating over it would yield column names
-        over = _values.decode(_values.encode(_values.rows(over), "the table"))
+        over = _encoding.decode(_encoding.encode(_encoding.rows(over), "the table"))
     return iter(over)
 
 
@@ -121,7 +125,7 @@ def _warn_unless_used(root: dict[str, Any]) -> None:
     if _input.is_used(root):
         return
     frame, level = sys._getframe(), 1
-    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:  # the warning names the caller's line
+    while frame.f_back is not None and f"{frame.f_globals.get('__package__')}.".startswith(f"{__package__}."):  # the warning names the caller's line
         frame, level = frame.f_back, level + 1
     warnings.warn("the input value is ignored: the workflow starts with its own input, as with map(elements) or step_without_input(…)", stacklevel=level)
 
@@ -172,12 +176,12 @@ class Tree(Generic[R]):
         if len(given) > 1:
             raise Refused(f"a workflow takes one value as its input, but got {len(given)}; pass the values as a list")
         request: dict[str, Any] = {}
-        request["workflow"] = _values.encode(self.document, "the workflow", request)
+        request["workflow"] = _encoding.encode(self.document, "the workflow", request)
         if key:
             request["key"] = str(key)
         if not given:
             return request, None
-        data = _values.encode(given[0], request=request)
+        data = _encoding.encode(given[0], request=request)
         _warn_unless_used(self.document)
         return request, data
 

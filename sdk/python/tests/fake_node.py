@@ -22,7 +22,8 @@ from typing import Any, Callable
 PACKAGE = str(Path(__file__).resolve().parents[1])
 sys.path.insert(0, PACKAGE)
 
-from elasticcode import _client, _mux  # noqa: E402
+from elasticcode._background import _mux  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 
 WAIT = 60.0  # seconds after which a test that hangs fails
 Fault = Callable[["Handler"], None]

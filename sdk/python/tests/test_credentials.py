@@ -10,7 +10,7 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode import _credentials  # noqa: E402
+from elasticcode._transport import _credentials  # noqa: E402
 
 
 class Credentials(unittest.TestCase):

@@ -17,7 +17,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "sdk/python"))
 
-from elasticcode import _client, _node  # noqa: E402
+from elasticcode._testing import _node  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 
 BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
 REQUESTS, WAIT = 1000, 120

@@ -15,8 +15,9 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from fake_node import WAIT, WithFakeNode, status  # noqa: E402
 
-from elasticcode import Refused, Socket, _client  # noqa: E402
-from elasticcode._http import Response, Route  # noqa: E402
+from elasticcode import Refused, Socket  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
+from elasticcode._transport._http import Response, Route  # noqa: E402
 
 f = Socket("f").options(enqueue_timeout=WAIT)
 BOTH = (lambda value: f.enqueue(value), lambda value: asyncio.run(f.aenqueue(value)))  # on the caller's thread and on the I/O thread

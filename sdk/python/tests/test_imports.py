@@ -1,34 +1,49 @@
 """The package's modules import in one direction, and import only the standard library."""
 
 import ast
+import graphlib
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parents[1] / "elasticcode"
+RUNNER = PACKAGE.parents[2] / "internal/worker/python/flow_runner"
 
-# A module may import only those before it.
+# The top-level modules and packages. Each may import only those before it.
 ORDER = """
-    _scope _tags _formats _files _codec _transaction _turn_loop _replay
-    _lifecycle _time errors _process _hints _input _convert _discovery _credentials
-    _http _client _meter _transfer _uploads _values _signature _check _group _loop _failures _outbox _waits _mux
-    _members _items _notebook _progress result _children _dispatch tree socket call _durable _webhook _batching actors
-    network _objects decorators _node _local_calls testing _pytest __init__
+    _values _durable errors _hints _lifecycle _transport _background _results result _calls tree socket call _functions
+    actors network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
 """.split()
-# These modules need Celery, and nothing else imports them.
-CELERY = "_celery_messages _celery_transport _celery_prefetch _celery_backend _celery_executor _celery_beat _celery_app celery".split()
-ORDER += ["_store", *CELERY]
+NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery")
 
 
-def imports(node):
-    """Yields the package's modules that are imported at run time, also inside functions."""
-    if isinstance(node, ast.If) and getattr(node.test, "id", "") == "TYPE_CHECKING":
-        return
+def relative_imports(node, package):
+    """Yields the dotted names that relative imports refer to, also inside functions."""
     if isinstance(node, ast.ImportFrom) and node.level:
-        yield from [node.module] if node.module else (alias.name for alias in node.names)
+        base = [*package[: len(package) - node.level + 1], *([node.module] if node.module else [])]
+        yield ".".join(base)
+        yield from (".".join([*base, alias.name]) for alias in node.names)
     for child in ast.iter_child_nodes(node):
-        yield from imports(child)
+        yield from relative_imports(child, package)
+
+
+def import_graph(root):
+    """Returns the modules below root, each with those that it imports."""
+    files = {".".join(file.relative_to(root).with_suffix("").parts): file for file in root.rglob("*.py")}
+    return {name: files.keys() & relative_imports(ast.parse(file.read_text("utf-8")), name.split(".")[:-1]) for name, file in files.items()}
+
+
+def cycle(graph):
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        return error.args[1]
+    return None
+
+
+def top(module):
+    return module.partition(".")[0]
 
 
 def loaded_by(statement):
@@ -38,18 +53,31 @@ def loaded_by(statement):
 
 
 class Imports(unittest.TestCase):
+    def test_the_graph_has_imports_of_every_form(self):
+        graph = import_graph(PACKAGE)
+        self.assertLessEqual({"_transport._client", "_results._pending"}, graph["_results._items"])
+        self.assertIn("_values._codec", graph["_durable._transaction"])  # inside a function
+        self.assertIn("tree", graph["call"])  # for annotations
+
     def test_imports_go_one_way(self):
-        self.assertCountEqual(ORDER, [file.stem for file in PACKAGE.glob("*.py")])
-        for position, module in enumerate(ORDER):
+        graph = import_graph(PACKAGE)
+        self.assertCountEqual(ORDER, set(map(top, graph)))
+        for module, imported in graph.items():
             with self.subTest(module):
-                self.assertEqual(set(imports(ast.parse((PACKAGE / f"{module}.py").read_text("utf-8")))) - set(ORDER[:position]), set())
+                self.assertEqual({name for name in imported if ORDER.index(top(name)) > ORDER.index(top(module))}, set())
+
+    def test_the_package_has_no_cycle(self):
+        self.assertIsNone(cycle(import_graph(PACKAGE)))
+
+    def test_the_runner_has_no_cycle(self):
+        self.assertIsNone(cycle(import_graph(RUNNER)))
 
     def test_the_standard_library_is_enough(self):
-        modules = [f"elasticcode.{module}" for module in ORDER if module not in ("_pytest", "__init__", *CELERY)]
+        modules = [f"elasticcode.{module}" for module in import_graph(PACKAGE) if top(module) not in NEED_OTHER_PACKAGES and not module.endswith("__init__")]
         self.assertLessEqual(set(modules), set(loaded_by("import " + ", ".join(modules))))
 
     def test_defining_a_task_does_not_load_the_transport(self):
-        self.assertEqual({"asyncio", "ssl", "elasticcode._client"} & set(loaded_by("from elasticcode import task; task(lambda: None)")), set())
+        self.assertEqual({"asyncio", "ssl", "elasticcode._transport"} & set(loaded_by("from elasticcode import task; task(lambda: None)")), set())
 
 
 if __name__ == "__main__":

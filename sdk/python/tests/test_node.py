@@ -27,7 +27,8 @@ sys.path[:0] = [str(ROOT / "sdk/python"), str(Path(__file__).parent)]
 from fake_node import FakeNode, one_request, status  # noqa: E402
 from test_local import plain  # noqa: E402
 
-from elasticcode import Cancelled, Full, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, Unreachable, _client, connect, event, flush, parallel, pipeline, testing  # noqa: E402
+from elasticcode import Cancelled, Full, NotFound, RemoteError, Result, Socket, TimeLimit, Timeout, Tree, Unreachable, connect, event, flush, parallel, pipeline, testing  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 from pyfi.client import api  # noqa: E402
 from pyfi.client.decorators import ProcessorBase, plug, processor, socket  # noqa: E402
 

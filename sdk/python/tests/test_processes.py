@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 from fake_node import PACKAGE, WAIT, WithFakeNode, status  # noqa: E402
 
 IMPORTS = "import asyncio, atexit, multiprocessing, os, sys, threading, types\n"
-SOCKET = "from elasticcode import Socket, _mux, flush\nf = Socket('f')\n"
+SOCKET = "from elasticcode import Socket, flush\nfrom elasticcode._background import _mux\nf = Socket('f')\n"
 
 
 class Processes(WithFakeNode):
@@ -130,7 +130,7 @@ class Processes(WithFakeNode):
             with _mux.current().lock:
                 f.submit("the parent's")
                 if not os.fork():
-                    endpoint, = sys.modules["elasticcode._client"].current()._endpoints.values()
+                    endpoint, = sys.modules["elasticcode._transport._client"].current()._endpoints.values()
                     shared = endpoint.take()
                     flush(), list(f.stream([1])), os._exit(shared is not None)
                 os._exit(os.waitstatus_to_exitcode(os.wait()[1]))

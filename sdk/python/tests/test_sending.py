@@ -16,7 +16,9 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from fake_node import WAIT, Handler, WithFakeNode, after_applying, cut_short, disconnect, node_error, one_request, stall, status  # noqa: E402
 
-from elasticcode import Denied, Full, Refused, Socket, Unreachable, _client, _mux, _outbox, flush  # noqa: E402
+from elasticcode import Denied, Full, Refused, Socket, Unreachable, flush  # noqa: E402
+from elasticcode._background import _mux, _outbox  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 
 f, g = Socket("f").options(enqueue_timeout=WAIT), Socket("g").options(enqueue_timeout=WAIT)
 
@@ -310,7 +312,7 @@ class Submit(WithFakeNode):
             flush()
 
     def test_a_rejection_is_logged_unasked_and_repeats_are_counted(self):
-        with logged() as lines, mock.patch("elasticcode._failures._LOG_INTERVAL", WAIT):
+        with logged() as lines, mock.patch("elasticcode._background._failures._LOG_INTERVAL", WAIT):
             results = [f.options(key=f"k{n}").submit("bad") for n in range(50)]
             for result in results:
                 result.exception(WAIT)

@@ -16,7 +16,11 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode import File, Full, Gone, Refused, Result, Socket, _client, _codec, _meter, _mux, _replay, flush, upload  # noqa: E402
+from elasticcode import File, Full, Gone, Refused, Result, Socket, flush, upload  # noqa: E402
+from elasticcode._background import _mux  # noqa: E402
+from elasticcode._durable import _replay  # noqa: E402
+from elasticcode._transport import _client, _meter  # noqa: E402
+from elasticcode._values import _codec  # noqa: E402
 
 DATA = os.urandom(3 << 20)
 ID = "00000000-0000-7000-8000-000000000000"

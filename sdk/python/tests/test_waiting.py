@@ -12,7 +12,9 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from fake_node import WAIT, WithFakeNode, cut_short, disconnect, node_error, one_request, status  # noqa: E402
 
-from elasticcode import Denied, Gone, Socket, Timeout, Unreachable, _client, _mux, _waits  # noqa: E402
+from elasticcode import Denied, Gone, Socket, Timeout, Unreachable  # noqa: E402
+from elasticcode._background import _mux, _waits  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 
 f = Socket("f")
 

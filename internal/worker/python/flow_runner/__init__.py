@@ -12,8 +12,8 @@ progress: Callable[..., object]  # Runner.progress, for elasticcode.this_call()
 stopping: Callable[[], int]  # Live.stopping, for elasticcode.this_call()
 appender: Callable[[], Any]  # returns the running call's appends.Appender, for its checkpoints
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
-scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._scope
-blobs: dict[int, object] = {}  # see elasticcode._tags
+scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
+blobs: dict[int, object] = {}  # see elasticcode._values._tags
 
 # The package elasticcode sets this hook when a function first submits a call. It waits until the running call's
 # submissions are durable, and raises the first error of theirs that the function has not read.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from _thread import allocate_lock  # threading is slow to import
 
-from .bundled._transaction import Rejected, bounded, loads
+from .bundled._durable._transaction import Rejected, bounded, loads
 from .pipe import APPEND, APPEND_FRAME, APPENDED, LENGTH, receive, send
 
 TYPE_CHECKING = False

@@ -11,7 +11,7 @@ import sys
 from contextlib import ExitStack
 
 from . import hooks as call_hooks
-from .bundled._time import milliseconds, seconds
+from .bundled._values._time import milliseconds, seconds
 from .functions import Function
 
 TYPE_CHECKING = False

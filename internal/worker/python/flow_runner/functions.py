@@ -103,7 +103,7 @@ class Module:
                     setattr(self.module, o["function"], sys.modules["elasticcode"].webhook(function))  # it still receives a Request
 
     def actor(self, name: str) -> type:
-        from .bundled._transaction import find_actor
+        from .bundled._durable._transaction import find_actor
 
         found = find_actor(self.module, name)
         if found is None:

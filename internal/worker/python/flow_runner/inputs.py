@@ -7,9 +7,9 @@ import os
 import shutil
 from weakref import WeakSet
 
-from .bundled._codec import Forms, revive
-from .bundled._files import Source
-from .bundled._tags import BLOB
+from .bundled._values._codec import Forms, revive
+from .bundled._values._files import Source
+from .bundled._values._tags import BLOB
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -66,7 +66,7 @@ class Fetched(Source):
 
 
 def remote() -> Source:
-    from .bundled._transfer import Remote  # slow to import
+    from .bundled._transport._transfer import Remote  # slow to import
 
     return Remote()
 

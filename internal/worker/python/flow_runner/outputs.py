@@ -6,7 +6,7 @@ import json
 import os
 from itertools import count
 
-from .bundled._tags import TEMPORARY
+from .bundled._values._tags import TEMPORARY
 from .pipe import ANSWERS, ARTIFACTS, ARTIFACTS_FRAME, BLOB, BLOB_FRAME, SEND_LOCK
 
 TYPE_CHECKING = False

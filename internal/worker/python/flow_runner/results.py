@@ -8,7 +8,7 @@ import sys
 
 import flow_runner
 
-from .bundled._tags import float_tag, is_blob, is_data
+from .bundled._values._tags import float_tag, is_blob, is_data
 from .failures import type_name
 
 TYPE_CHECKING = False
@@ -144,7 +144,7 @@ class Converter:
 
     def tag(self, value: Any, where: str) -> Any:
         if self.blobs is None:
-            from .bundled._codec import IN_DURABLE, ONLY_INLINE, Encoder  # slow to import
+            from .bundled._values._codec import IN_DURABLE, ONLY_INLINE, Encoder  # slow to import
             from .outputs import UPGRADE
 
             self.blobs = Encoder(ONLY_INLINE if self.what not in OUTPUTS else IN_DURABLE if self.durable else "" if self.stores else UPGRADE)

@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import flow_runner
 
-from .bundled._tags import BLOB, DIRECTORY
+from .bundled._values._tags import BLOB, DIRECTORY
 from .results import BadResult
 
 TYPE_CHECKING = False
@@ -44,8 +44,8 @@ class ScriptFiles:
     def to_paths(self, value: Any) -> Any:
         """Replaces the blobs and directories in an argument with their paths."""
         if type(value) is dict and (BLOB in value or DIRECTORY in value):
-            from .bundled._codec import revive_tag
-            from .bundled._files import stamp
+            from .bundled._values._codec import revive_tag
+            from .bundled._values._files import stamp
             from .inputs import Fetched
 
             received = revive_tag(value, Fetched(self.fetched), "File")
@@ -59,8 +59,8 @@ class ScriptFiles:
 
     def encode(self, value: Any, dumps: Callable[[Any], str]) -> str:
         """Returns a result as JSON. Paths in the call's temporary directory become blobs and directories."""
-        from .bundled._codec import Encoder
-        from .bundled._files import Directory, File, stamp
+        from .bundled._values._codec import Encoder
+        from .bundled._values._files import Directory, File, stamp
 
         encoder = Encoder()
 
@@ -86,8 +86,8 @@ class ScriptFiles:
         """Stores the files in $FLOW_ARTIFACTS. A slash in a file's relative path becomes an underscore in its name."""
         if not os.path.isdir(self.artifacts) or not os.listdir(self.artifacts):
             return
-        from .bundled._codec import Encoder
-        from .bundled._files import Directory
+        from .bundled._values._codec import Encoder
+        from .bundled._values._files import Directory
 
         try:
             for path, file in Directory(self.artifacts).files.items():

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import sys
 
-from .bundled._tags import TEMPORARY
+from .bundled._values._tags import TEMPORARY
 from .functions import Function
 from .numerals import OUTPUT, dumps
 from .results import BadResult, Verbatim

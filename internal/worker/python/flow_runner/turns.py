@@ -7,9 +7,9 @@ import inspect
 from functools import partial
 
 from .attempts import arguments
-from .bundled._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
-from .bundled._transaction import loads
-from .bundled._turn_loop import Stall
+from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
+from .bundled._durable._transaction import loads
+from .bundled._durable._turn_loop import Stall
 from .cache import Cache
 from .failures import bounded
 from .pipe import CANCELLED, MISS, NOTHING, OK, STALLED, SUSPENDED

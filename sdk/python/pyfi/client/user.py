@@ -1,5 +1,5 @@
 """The current user, whom the network records as the owner of new objects."""
 
-from elasticcode._client import user
+from elasticcode._transport._client import user
 
 USER = user()

@@ -25,7 +25,9 @@ from celery import Celery, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, _celery_app, _celery_beat, _celery_prefetch, _celery_transport, _client, _store, testing  # noqa: E402
+from elasticcode import NotFound, Refused, _celery_app, testing  # noqa: E402
+from elasticcode._celery import _beat, _broker, _prefetch, _store  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
 TIMEOUT = 120  # seconds; it only stops a test that hangs
@@ -207,7 +209,7 @@ class Batches(unittest.TestCase):
     def setUp(self):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
-        self.clock = stack.enter_context(mock.patch.object(_celery_prefetch, "monotonic", return_value=100.0))
+        self.clock = stack.enter_context(mock.patch.object(_prefetch, "monotonic", return_value=100.0))
         self.requests = stack.enter_context(mock.patch.object(_client.current(), "ask", wraps=_client.current().ask))
         self.worker = Backend(app=shop.app)
         self.caller = Backend(app=shop.app)
@@ -309,8 +311,8 @@ class Control(unittest.TestCase):
 
     def test_a_processor_responds_while_it_replaces_a_worker(self):
         processor = ask("Objects/Get", kind="KIND_PROCESSOR", name="shop")["object"]
-        self.assertTrue(_celery_transport._is_live({**processor, "status": "starting"}))
-        self.assertFalse(_celery_transport._is_live({**processor, "status": "stopped"}))
+        self.assertTrue(_broker._is_live({**processor, "status": "starting"}))
+        self.assertFalse(_broker._is_live({**processor, "status": "stopped"}))
 
     def test_unsupported_features_name_the_alternative(self):
         self.assertRaisesRegex(NotSupported, "flowcli ls calls --state running", shop.app.control.inspect().active)
@@ -331,7 +333,7 @@ class Deployment(unittest.TestCase):
 
     def test_beat_names_an_entry_that_cron_cannot_express(self):
         for schedule in (0.5, schedules.crontab(day_of_week="1", day_of_month="1-7")):
-            self.assertRaisesRegex(Refused, "'report'.*celery beat", _celery_beat.socket_fields, shop.app, "report", {"schedule": schedule})
+            self.assertRaisesRegex(Refused, "'report'.*celery beat", _beat.socket_fields, shop.app, "report", {"schedule": schedule})
 
     def test_spawn_again_keeps_the_options_and_warnings(self):
         running.node.flowcli("spawn", "-n", "shop")

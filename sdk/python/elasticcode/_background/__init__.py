@@ -1,0 +1,1 @@
+"""The I/O thread, which sends calls and waits for their results."""

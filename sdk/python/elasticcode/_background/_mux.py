@@ -1,0 +1,373 @@
+"""The multiplexer: one I/O thread that sends calls and waits for results on behalf of all threads and event loops.
+
+Each process has its own. It starts its threads at first use, and a forked child gets a new one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import os
+import queue
+import sys
+import threading
+import time
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from .._transport import _client
+from .._transport._client import Network, Request
+from ..errors import FlowError, Full, Refused
+from . import _outbox, _process
+from ._failures import Failures, log
+from ._group import Group, Listener, notify
+from ._loop import Exchange, Limit, Loop, Outcome, start_thread
+from ._outbox import Lane, Outbox
+from ._waits import Waits
+
+_KEEPER_INTERVAL = 0.02  # seconds between the keeper's checks, and so the most by which it delays an exit
+_EXIT_NOTICE = 2.0  # seconds of waiting at exit before that is logged
+_LEND_AFTER = 0.1  # seconds that a worker waits for a call to become durable before it lends its CPU
+_MAX_REQUESTS = 64  # connections for request()
+
+
+class Signal:
+    """A listener that a thread can block on."""
+
+    def __init__(self) -> None:
+        self.error: FlowError | None = None
+        self.lock = threading.Lock()
+        self.lock.acquire()
+
+    def __call__(self, error: FlowError | None) -> None:
+        self.error = error
+        self.lock.release()
+
+
+class Mux:
+    def __init__(self) -> None:
+        self.lock = threading.RLock()  # reentrant, since signal handlers and finalizers may submit calls
+        self.failures = Failures()
+        self.waits = Waits(self.lock)
+        self.outbox = Outbox(self, self.lock, self.failures, self.waits.add)
+        self.threadless = False  # the I/O thread could not start, so waiting threads run the loop
+        self._loop: Loop | None = None
+        self._driver = threading.Lock()
+        self._io_thread = 0
+        self._joins = True  # the process joins its threads at exit
+        self._keeping = False  # the keeper thread runs
+        self._pipelines = False  # submit() may queue a call without further checks
+        self._requests = Limit(_MAX_REQUESTS)
+        self._callbacks: queue.SimpleQueue[Callable[[], object]] | None = None
+        self._unfinished = 0  # callbacks that are queued or running
+
+    # The I/O thread
+
+    def _started(self) -> Loop:
+        if self._loop is None:
+            with self.lock:
+                if self._loop is None:
+                    self._loop = Loop()
+                    self.threadless = not start_thread("io", self._run)
+        return self._loop
+
+    def _run(self) -> None:
+        self._io_thread = threading.get_ident()
+        while not self._started().closed:
+            self._turn(0.1 if self.failures.repeats else 60.0)
+
+    def _turn(self, timeout: float) -> None:
+        loop = self._started()
+        try:
+            self.outbox.send(loop)
+            self.waits.send(loop)
+            self.failures.log()
+            loop.turn(timeout)
+        except Exception:  # every waiter depends on this thread
+            if not loop.closed:
+                log(logging.ERROR, "unexpected error in the I/O thread", exc_info=True)
+                time.sleep(0.1)
+
+    def drive(self, timeout: float) -> None:
+        """Runs one turn of the loop on this thread. Only for a threadless multiplexer."""
+        if self._driver.acquire(timeout=timeout):
+            try:
+                self._turn(timeout)
+            finally:
+                self._driver.release()
+
+    def block(self, signal: Signal, timeout: float | None) -> bool:
+        """Waits for a signal, and reports whether it came in time."""
+        if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
+            raise Refused(
+                "cannot wait for a result inside a log handler or finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting"
+            )
+        if not self.threadless:
+            return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
+        until = time.monotonic() + (float("inf") if timeout is None else timeout)
+        while signal.lock.locked() and time.monotonic() < until:
+            self.drive(0.01)
+        return not signal.lock.locked()
+
+    def future(self) -> asyncio.Future[Any]:
+        """Returns a future of the running event loop, for use as a listener."""
+        loop = asyncio.get_running_loop()
+        future: asyncio.Future[Any] = loop.create_future()
+        self._started()
+        if self.threadless:
+
+            def poll() -> None:
+                if not future.done():
+                    self.drive(0)
+                    loop.call_later(0.005, poll)
+
+            loop.call_soon(poll)
+        return future
+
+    def call_back(self, callback: Callable[[], object]) -> None:
+        """Runs a user's callback on the callback thread, where it cannot stall the I/O thread."""
+        with self.lock:
+            if self._callbacks is None:
+                callbacks: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
+                if start_thread("callbacks", lambda: self._serve(callbacks)):
+                    self._callbacks = callbacks
+            if self._callbacks is not None:
+                self._unfinished += 1
+                self._callbacks.put(callback)
+                self._keeping = self._keeping or start_thread("keeper", self._keep, daemon=False)
+                return
+        _guarded(callback)
+
+    def _serve(self, callbacks: queue.SimpleQueue[Callable[[], object]]) -> None:
+        while True:
+            _guarded(callbacks.get())
+            with self.lock:
+                self._unfinished -= 1
+
+    # Sending
+
+    def submit(self, network: Network, request: Mapping[str, Any], data: str | None, size: int, parent: str, owner: str, *, force: bool = False) -> tuple[Group, int] | None:
+        """Queues a call, and returns its group and index.
+
+        It returns None if this process might end before the call is sent, unless force is set.
+        """
+        while True:
+            with self.lock:
+                if not (self._pipelines or self._may_pipeline() or force):
+                    return None
+                if self.outbox.has_space(size) or threading.get_ident() == self._io_thread:
+                    group, index = self.outbox.add(network, request, data, size, parent, owner)
+                    break
+                if asyncio._get_running_loop() is not None:
+                    raise Full(
+                        f"too many unsent calls (limit {_outbox.MAX_CALLS} calls or {_outbox.MAX_BYTES >> 20} MiB); await some results first, or use aenqueue(), which waits until there is room"
+                    )
+                signal = Signal()
+                self.outbox.on_progress.append(signal)
+            self._block_lending(signal, None)
+        if not index:  # the I/O thread knows of an open batch already
+            self._started().wake()
+        return group, index
+
+    def uploaded(self, group: Group, outcome: tuple[Mapping[str, Any], str | None] | FlowError) -> None:
+        """Runs Outbox.uploaded on the I/O thread."""
+        self._started().call_soon(lambda: self.outbox.uploaded(group, outcome))
+
+    def _may_pipeline(self) -> bool:
+        """Reports whether a queued call will be sent before the process ends, and starts the keeper for that."""
+        runner = sys.modules.get("flow_runner")
+        if runner is not None:
+            if not hasattr(runner, "flush"):  # the worker of an older node would report its result without a flush
+                return False
+            runner.flush = _flush_attempt  # type: ignore[attr-defined]
+        main, thread = threading.main_thread(), threading.current_thread()
+        ending = not main.is_alive()
+        if ending and (thread is main or thread.daemon):  # Python may have joined its threads already
+            return False
+        self._joins = self._joins and _process.joins_threads_at_exit()  # a spawned child becomes daemonic after its imports
+        if not self._joins and asyncio._get_running_loop() is None:
+            return False
+        self._started()
+        self._keeping = self._keeping or not self.threadless and start_thread("keeper", self._keep, daemon=False)
+        self._pipelines = self._keeping and self._joins and not ending
+        return self._keeping
+
+    def _keep(self) -> None:
+        """Runs on a non-daemon thread while calls are unsent or callbacks are unfinished, so that the process cannot exit early."""
+        notice = None
+        while not self._started().closed:
+            time.sleep(_KEEPER_INTERVAL)
+            ending = not threading.main_thread().is_alive()
+            with self.lock:
+                self._pipelines &= not ending
+                if not self.outbox.lanes and not self._unfinished and (ending or not self.failures.repeats):
+                    self._keeping = self._pipelines = False
+                    break
+            self._started().wake()  # in case KeyboardInterrupt ended a submit() before its wake-up
+            notice = notice or (time.monotonic() + _EXIT_NOTICE if ending else None)
+            if notice and time.monotonic() >= notice and self.outbox.lanes:
+                notice = float("inf")
+                log(logging.WARNING, "waiting for %d submitted calls to become durable before the process exits", self.outbox.calls)
+        self.failures.log(everything=True)
+
+    def request(self, request: Request, done: Callable[[Outcome], object]) -> Callable[[], None]:
+        """Sends a request from the I/O thread, and returns a function that cancels it."""
+        loop = self._started()
+        exchange = Exchange(loop, request, done, self._requests)
+        loop.call_soon(exchange.start)
+        return lambda: loop.call_soon(exchange.cancel)
+
+    def unsent(self, *sources: int | str, socket: str | None = None) -> list[tuple[Lane, Group, int]]:
+        """Returns calls whose acceptance implies that of all calls from the given threads or owners, or from anyone."""
+        if not self.outbox.lanes:
+            return []
+        with self.lock:
+            return [(lane, group, max(len(group.data) - 1, 0)) for lane, group in self.outbox.newest(*sources, socket=socket)]
+
+    def wait_accepted(self, group: Group, index: int, timeout: float | None = None) -> bool:
+        """Waits until a call is durable or rejected, and reports whether that happened in time."""
+        signal = Signal()
+        if not self.listen(group, index, signal, ended=False):
+            return True
+        try:
+            return self._block_lending(signal, timeout)
+        finally:
+            self.unlisten(group, index, signal)
+
+    def _block_lending(self, signal: Signal, timeout: float | None) -> bool:
+        """Blocks. A long wait lends the worker's CPU, since a full mailbox may need it to drain."""
+        if timeout is not None and timeout <= _LEND_AFTER:
+            return self.block(signal, timeout)
+        if self.block(signal, _LEND_AFTER):
+            return True
+        with _client.lent_cpu(blocks=True):
+            return self.block(signal, None if timeout is None else timeout - _LEND_AFTER)
+
+    # Waiting
+
+    def listen(self, group: Group, index: int, listener: Listener, *, ended: bool = True) -> bool:
+        """Adds a listener for a call's end, or only for its acceptance. Returns False if that has happened already."""
+        with self.lock:
+            group, index = group.locate(index)
+            if group.error is not None or (index in group.outcomes if ended else group.first):
+                return False
+            wake = self.adopt(group)
+            (group.on_ended if ended else group.on_accepted).setdefault(index, []).append(listener)
+            if group.first and not group.waiting:
+                self.waits.add(group)
+                wake = True
+        if wake or self._loop is None:
+            self._started().wake()
+        return True
+
+    def unlisten(self, group: Group, index: int, listener: Listener) -> None:
+        """Removes a listener, unless it has been notified."""
+        with self.lock:
+            group, index = group.locate(index)
+            for listeners in (group.on_accepted, group.on_ended):
+                if listener in listeners.get(index, ()):
+                    listeners[index].remove(listener)
+                    if not listeners[index]:
+                        del listeners[index]
+            if group.waiting and not group.on_ended:
+                self.waits.abandoned = True
+                self._started().wake()
+
+    def adopt(self, group: Group) -> bool:
+        """Takes over a group that is new to this process, and reports whether it had to be queued.
+
+        An inherited group that the parent had not sent is sent under the same key, which yields the same calls.
+        """
+        if group.mux is self:
+            return False
+        group.mux, group.waiting, group.on_accepted, group.on_ended = self, False, {}, {}
+        group.network = group.network or _client.current()
+        if not group.first:
+            group.seal()
+            self.outbox.adopt(group)
+            if group.uploading:
+                self.uploaded(group, Refused("this Result cannot be used in a process that was forked while the call's blobs were being uploaded"))
+        return not group.first
+
+    def settle(self, group: Group, index: int, call: Mapping[str, Any]) -> None:
+        """Stores an outcome that the caller has fetched itself."""
+        with self.lock:
+            group, index = group.locate(index)
+            listeners = group.settle(index, call)
+        if group.mux is self:  # inherited listeners are the parent's
+            notify(listeners)
+
+
+def _guarded(callback: Callable[[], object]) -> None:
+    try:
+        callback()
+    except BaseException:  # SystemExit would end the thread that all callbacks share
+        log(logging.ERROR, "a callback of a Result raised an exception", exc_info=True)
+
+
+_by_process: dict[int, Mux] = {}  # by pid, since servers written in C may fork without running Python's hooks
+
+
+def current() -> Mux:
+    pid = os.getpid()
+    return _by_process.get(pid) or _by_process.setdefault(pid, Mux())
+
+
+def owner() -> str:
+    """Returns a name for the attempt that runs here, or "" outside a worker's call."""
+    return f"{os.environ['FLOW_CALL']}/{os.environ.get('FLOW_ATTEMPT')}" if "flow_runner" in sys.modules and "FLOW_CALL" in os.environ else ""
+
+
+def flush() -> None:
+    """Waits until all calls that this process has submitted so far are durable.
+
+    If the network rejected any of the calls, `flush()` raises the first error. It skips errors that your program has
+    already read.
+
+    Inside a deployed function, `flush()` waits only for the calls that the current invocation submitted.
+
+    `flush()` blocks, so in a coroutine use `await asyncio.to_thread(flush)`.
+    """
+    _flush(forget_others=False)
+
+
+def _flush_attempt() -> None:
+    """The hook that a worker calls before it reports an attempt's outcome."""
+    _flush(forget_others=True)
+
+
+def _flush(forget_others: bool) -> None:
+    mux, attempt = current(), owner()
+    # Threads that do not carry the call's context submit without an owner.
+    for _, group, index in mux.unsent(attempt, "") if attempt else mux.unsent():
+        mux.wait_accepted(group, index)
+    mux.failures.log(everything=True)
+    error = mux.failures.take(attempt, forget_others=forget_others)
+    if error is not None:
+        raise error
+
+
+_forking = threading.local()
+
+
+def _before_fork() -> None:
+    mux = _forking.mux = current()
+    mux.lock.acquire()
+    mux.outbox.before_fork()
+
+
+def _after_fork_in_parent() -> None:
+    with contextlib.suppress(AttributeError, RuntimeError):  # this module was imported during the fork
+        _forking.mux.lock.release()
+
+
+def _after_fork_in_child() -> None:
+    for mux in _by_process.values():
+        if mux._loop is not None:
+            mux._loop.abandon()
+    _by_process.clear()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork_in_child)

@@ -1,0 +1,1 @@
+"""How sockets and workflows send their calls."""

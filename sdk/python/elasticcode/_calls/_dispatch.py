@@ -1,0 +1,244 @@
+"""The ways to send a call: pipelined, durable on return, or blocking until its end."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import sys
+import threading
+import time
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from .._background import _mux
+from .._background._group import Group
+from .._background._loop import Outcome, as_flow_error
+from .._background._outbox import Lane, fields_of, size_of, trace_of
+from .._durable import _scope
+from .._transport import _client
+from .._transport._client import Here, Network, Request
+from .._transport._encoding import UPLOADS
+from ..errors import FlowError, Full, Unreachable
+from ..result import Result
+from . import _children
+
+ENQUEUE_TIMEOUT = 5.0  # seconds
+_MAX_TRACE_HEADERS = 4096  # bytes; a proxy may reject longer headers, and with them the call
+
+
+def submit(request: dict[str, Any], data: str | None, *, force: bool = False) -> Result[Any]:
+    """Queues a call or a workflow. If the process might end before it is sent, it waits instead, unless force is set."""
+    if (transaction := _scope.current.get()) is not None:
+        return _children.submit(transaction, request, data)
+    network, (parent, owner) = _client.current(), _add_context(request)
+    if isinstance(network, Here):
+        return _run_here(network, request, data)
+    size = _size(request) + (0 if data is None else size_of(data))
+    if UPLOADS in request:
+        return _submit_with_uploads(network, request, data, size, parent, owner, force)
+    queued = _mux.current().submit(network, request, data, size, parent, owner, force=force)
+    if queued is None:
+        return _enqueue(network, request, data, parent, _client.RETRY_TIMEOUT)
+    return Result._of(*queued)
+
+
+def _submit_with_uploads(network: Network, request: dict[str, Any], data: str | None, size: int, parent: str, owner: str, force: bool) -> Result[Any]:
+    """Queues a call with new blobs. On an event loop, the call waits in the outbox while a thread uploads them."""
+    uploads, mux, loop = request[UPLOADS], _mux.current(), asyncio._get_running_loop()
+    if loop is None:
+        request, data = uploads.complete(network, request, data)
+    for content in uploads.contents:
+        content.detach()
+    queued = mux.submit(network, request, data, size, parent, owner, force=force)
+    if queued is None:
+        return _enqueue(network, request, data, parent, _client.RETRY_TIMEOUT)
+    group = queued[0]
+
+    def upload() -> None:
+        try:
+            mux.uploaded(group, uploads.complete(network, request, data))
+        except Exception as error:
+            mux.uploaded(group, as_flow_error(error))
+
+    def delete(_: FlowError | None) -> None:
+        if not group.forked:
+            mux.call_back(uploads.delete)
+
+    if loop is not None:
+        try:
+            loop.run_in_executor(None, upload)
+        except RuntimeError:  # the loop is shutting down
+            upload()
+    if not mux.listen(group, 0, delete, ended=False):
+        delete(None)
+    return Result._of(*queued)
+
+
+@contextlib.contextmanager
+def _uploaded(network: Network, request: Mapping[str, Any], data: str | None) -> Iterator[tuple[dict[str, Any], str | None]]:
+    """Yields a request's final fields and data. Its new blobs are stored until the context exits."""
+    fields = dict(request)
+    uploads = fields.pop(UPLOADS)
+    try:
+        yield uploads.complete(network, fields, data) if uploads.contents else (fields, data)
+    finally:
+        uploads.delete()
+
+
+def submit_all(request: dict[str, Any], data: list[str]) -> list[Result[Any]]:
+    """Queues calls that differ only in their data, for a caller that waits for their results."""
+    network, (parent, owner), mux = _client.current(), _add_context(request), _mux.current()
+    if isinstance(network, Here):
+        return [_run_here(network, request, text) for text in data]
+    results: list[Result[Any]] = []
+    for text in data:
+        queued = mux.submit(network, request, text, size_of(text), parent, owner, force=True)
+        assert queued is not None
+        results.append(Result._of(*queued))
+    return results
+
+
+def enqueue(request: dict[str, Any], data: str | None, timeout: float) -> Result[Any]:
+    """Sends a call or a workflow from this thread, and returns once it is durable."""
+    if (transaction := _scope.current.get()) is not None:
+        return _children.submit(transaction, request, data)
+    network, (parent, _) = _client.current(), _add_context(request)
+    if isinstance(network, Here):
+        return _run_here(network, request, data)
+    return _enqueue(network, request, data, parent, timeout)
+
+
+def _enqueue(network: Network, request: Mapping[str, Any], data: str | None, parent: str, timeout: float) -> Result[Any]:
+    if UPLOADS in request:
+        with _uploaded(network, request, data) as final:
+            return _enqueue(network, *final, parent, timeout)
+    deadline, key, mux = time.monotonic() + timeout, request.get("key") or _client.new_key(), _mux.current()
+    for lane, group, index in mux.unsent(threading.get_ident()):
+        if not mux.wait_accepted(group, index, deadline - time.monotonic()):
+            raise _held_back(lane, key)
+    response = Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent, trace=trace_of(request)).run()
+    return Result(response["id"], network=network)
+
+
+async def aenqueue(request: dict[str, Any], data: str | None, timeout: float) -> Result[Any]:
+    """Like enqueue(), but the I/O thread sends the call.
+
+    Each call has a request of its own. In Tasks/Send, a node would commit a socket's keyed calls one after another.
+    """
+    if (transaction := _scope.current.get()) is not None:
+        return _children.submit(transaction, request, data)
+    if uploads := request.pop(UPLOADS, None):
+        try:
+            request, data = await asyncio.to_thread(uploads.complete, _client.current(), request, data)
+            return await aenqueue(request, data, timeout)
+        finally:
+            _mux.current().call_back(uploads.delete)
+    network, (parent, _) = _client.current(), _add_context(request)
+    if isinstance(network, Here):
+        return _run_here(network, request, data)
+    deadline, key, mux = time.monotonic() + timeout, request.get("key") or _client.new_key(), _mux.current()
+    # All coroutines share the thread, so one full socket must not delay calls to the others.
+    for lane, group, index in mux.unsent(threading.get_ident(), socket=request.get("socket", "")):
+        accepted = mux.future()
+        try:
+            if mux.listen(group, index, accepted, ended=False) and not (await asyncio.wait([accepted], timeout=deadline - time.monotonic()))[0]:
+                raise _held_back(lane, key)
+        finally:
+            accepted.cancel()
+            mux.unlisten(group, index, accepted)
+    future = mux.future()
+
+    def resolve(outcome: Outcome) -> None:
+        if not future.done():
+            future.set_result(outcome)
+
+    def done(outcome: Outcome) -> None:
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            future.get_loop().call_soon_threadsafe(resolve, outcome)
+
+    cancel = mux.request(Request(network, "Tasks/Submit", fields_of(request, key, data), deadline=deadline, parent=parent, trace=trace_of(request)), done)
+    try:
+        outcome = await future
+    except BaseException:
+        cancel()
+        raise
+    if isinstance(outcome, FlowError):
+        raise outcome
+    return Result(outcome["id"], network=network)
+
+
+def run(request: dict[str, Any], data: str | None) -> Result[Any]:
+    """Sends a call from this thread, and waits briefly for its end. The Result of a quick call has its outcome."""
+    if UPLOADS in request:
+        with _uploaded(_client.current(), request, data) as final:
+            return run(*final)
+    network, (parent, _), mux = _client.current(), _add_context(request), _mux.current()
+    if isinstance(network, Here):
+        return _run_here(network, request, data)
+    for _, group, index in mux.unsent(threading.get_ident()):
+        mux.wait_accepted(group, index)
+    # A slow call returns its id after a second, so that Ctrl-C can name it and a notebook can show it.
+    wait = 1.0 + (_size(request) + len(data or "")) // (1 << 20)
+    fields = fields_of(request, request.get("key") or _client.new_key(), data)
+    fields["timeout"] = int(wait * 1000)
+    with _client.lent_cpu(blocks=True):
+        call = Request(network, "Tasks/Run", fields, wait=wait, parent=parent, trace=trace_of(request)).run()
+    return _result_of(network, call)
+
+
+def _held_back(lane: Lane, key: str) -> FlowError:
+    message = f"the call was not sent, because this thread's earlier calls to {lane.socket or 'workflows'} are not durable yet: {lane.error or 'timed out'}"
+    if isinstance(lane.error, Full):
+        return Full(message)
+    error = Unreachable(message)
+    error.key = key
+    return error
+
+
+def _run_here(network: Here, request: Mapping[str, Any], data: str | None) -> Result[Any]:
+    if UPLOADS in request:
+        with _uploaded(network, request, data) as final:
+            return _run_here(network, *final)
+    return _result_of(network, network.call(request if data is None else {**request, "data": data}))
+
+
+def _result_of(network: Network, call: Mapping[str, Any]) -> Result[Any]:
+    group = Group(network, call["id"])
+    if Result._is_outcome(call):
+        group.outcomes[0] = call
+    return Result._of(group, 0)
+
+
+def _size(request: Mapping[str, Any]) -> int:
+    """Estimates the bytes of a request without its data."""
+    if "workflow" in request:
+        return size_of(request["workflow"])
+    return sum(map(size_of, (*request["positional"], *request["named"].values()))) if "positional" in request else 0
+
+
+def _add_context(request: dict[str, Any]) -> tuple[str, str]:
+    """Adds the current run and trace to a request. Returns the calling function's call id, and the owner for flush()."""
+    parent = owner = ""
+    if run := os.environ.get("FLOW_TRACKING"):
+        owner = _mux.owner()
+        if "tracking" not in request:
+            request["tracking"], parent = run, os.environ.get("FLOW_CALL", "")
+    trace, state = _trace_context()
+    if trace:
+        request["traceparent"] = trace
+        if state and len(text := trace + state) <= _MAX_TRACE_HEADERS and text.isascii() and text.isprintable():
+            request["tracestate"] = state
+    return parent, owner
+
+
+def _trace_context() -> tuple[str, str]:
+    """Returns the traceparent and tracestate of OpenTelemetry if the program has loaded it, or else of the running call."""
+    propagate = sys.modules.get("opentelemetry.propagate")
+    if propagate is not None:
+        carrier: dict[str, str] = {}
+        propagate.inject(carrier)
+        if "traceparent" in carrier:
+            return carrier["traceparent"], carrier.get("tracestate", "")
+    trace = os.environ.get("TRACEPARENT", "")
+    return trace, trace and os.environ.get("TRACESTATE", "")

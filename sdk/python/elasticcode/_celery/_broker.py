@@ -1,0 +1,157 @@
+"""A kombu transport that publishes Celery's messages as calls, and answers its control commands."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from queue import Empty
+from typing import Any
+
+from kombu.transport import virtual
+
+from .._transport import _client
+from ..errors import FlowError, Full, Unreachable
+from . import _messages
+
+_REVOKE_PRIORITY = 10  # above all of Celery's priorities, so that a backlog does not delay the state REVOKED
+_CONTROL, _EVENTS = ".pidbox", "celeryev"  # the suffix of the control exchange, and the name of the event exchange
+
+_ALTERNATIVES = {
+    "active": "flowcli ls calls --state running",
+    "reserved": "flowcli ls calls --state queued",
+    "scheduled": "flowcli ls calls --state queued",
+    "query_task": "flowcli ls calls --tag celery_id=ID",
+    "registered": "flowcli ls sockets",
+    "active_queues": "flowcli ls sockets",
+    "rate_limit": "flowcli update socket NAME --ratelimit RATE",
+    "revoke_by_stamped_headers": "revoke() with task IDs",
+}
+
+# Replies to control commands, by the queue that expects them. Celery may read them on another connection.
+_replies: dict[str, list[dict[str, Any]]] = {}
+
+
+class NotSupported(FlowError, NotImplementedError):
+    """The Celery feature does not work with this transport. The message names the alternative."""
+
+    def __init__(self, feature: str, alternative: str = "") -> None:
+        super().__init__(f"elasticcode.celery does not support {feature}; use {alternative}" if alternative else feature)
+
+
+class Channel(virtual.Channel):
+    def prepare_message(self, body: Any, priority: Any = None, content_type: Any = None, content_encoding: Any = None, headers: Any = None, properties: Any = None) -> Any:
+        message = super().prepare_message(body, priority, content_type, content_encoding, headers, properties)
+        if "task" in message["headers"] and "delivery_tag" not in message["properties"]:
+            # Celery's retries of a publish share the properties, so they also share this idempotency key.
+            message["properties"]["delivery_tag"] = _messages.new_key(message["headers"])
+        return message
+
+    def basic_publish(self, message: dict[str, Any], exchange: str, routing_key: str, **_: Any) -> None:
+        if exchange == _EVENTS:  # task_send_sent_event must not make every publish fail
+            return
+        if exchange and exchange.endswith(_CONTROL):
+            return self._control(self.Message(self._encoded(message, "", routing_key), channel=self).decode())
+        if "task" not in message["headers"]:
+            raise NotSupported("task protocol 1, or messages that are not tasks", "task_protocol = 2 and a result backend other than rpc://")
+        queues = sorted(self._lookup(exchange, routing_key)) if exchange else [routing_key]
+        if not queues:
+            raise NotSupported(f"broadcasts or routing through the exchange {exchange}", "a route that sends the task directly to a queue")
+        key = message["properties"]["delivery_tag"]
+        for index, queue in enumerate(queues):
+            _messages.send(self._prefix, self._encoded(message, key, queue), f"{key}-{index}" if index else key)
+
+    @property
+    def _prefix(self) -> str:
+        return _messages.prefix_of(self.connection.client.transport_options)
+
+    def _encoded(self, message: dict[str, Any], key: str, queue: str) -> dict[str, Any]:
+        """Returns a message that is addressed directly to a queue. A text body stays readable."""
+        body = message["body"]
+        body, encoding = self.encode_body(body, None if isinstance(body, str) else "base64")
+        properties = {**message["properties"], "body_encoding": encoding, "delivery_tag": key, "delivery_info": {"exchange": "", "routing_key": queue}}
+        return {**message, "body": body, "properties": properties}
+
+    def exchange_declare(self, exchange: str | None = None, type: str = "direct", *args: Any, **kwargs: Any) -> None:
+        # Kombu's virtual channel has no fanout without a broker. Such an exchange routes to no queue.
+        super().exchange_declare(exchange, "direct" if type == "fanout" else type, *args, **kwargs)
+
+    def basic_consume(self, queue: str, *args: Any, **kwargs: Any) -> None:
+        if not (queue.endswith(_CONTROL) and ".reply." in queue):
+            raise NotSupported(
+                "consuming messages from a queue",
+                "`flowcli spawn --celery` instead of `celery worker`, the web UI instead of Flower, and elasticcode.celery:Backend instead of rpc://",
+            )
+        super().basic_consume(queue, *args, **kwargs)
+
+    def _get(self, queue: str, timeout: float | None = None) -> dict[str, Any]:
+        if not queue.endswith(_CONTROL):
+            raise NotSupported("reading messages from a queue", "elasticcode.celery:Backend if your result backend is rpc://")
+        if not _replies.get(queue):
+            raise Empty
+        return _replies[queue].pop(0)
+
+    def _delete(self, queue: str, *args: Any, **kwargs: Any) -> None:
+        _replies.pop(queue, None)
+
+    def _purge(self, queue: str) -> int:
+        raise NotSupported("purging a queue", "`flowcli task cancel --state queued`")
+
+    def _control(self, command: dict[str, Any]) -> None:
+        method, arguments = command["method"], command["arguments"]
+        if method == "revoke":
+            ids = arguments["task_id"]
+            for task_id in ids if isinstance(ids, (list, tuple, set)) else [ids]:
+                self._revoke(task_id, bool(arguments.get("terminate")))
+            answer = {"ok": f"tasks {ids} flagged as revoked"}
+        elif method == "ping":
+            answer = {"ok": "pong"}
+        else:
+            raise NotSupported(f"the control command {method}", _ALTERNATIVES.get(method, "flowcli or the web UI"))
+        if to := command.get("reply_to"):
+            names = [name for name in self._workers() if name in (command.get("destination") or [name])]
+            _replies[f"{to['routing_key']}.{to['exchange']}"] = [
+                self._encoded(self.prepare_message(json.dumps({name: answer}), 0, "application/json", "utf-8", {"ticket": command["ticket"]}), "", "") for name in names
+            ]
+
+    def _revoke(self, task_id: str, terminate: bool) -> None:
+        """Cancels a task's calls. A worker then receives each message again, and records the revocation as Celery does."""
+        network = _client.current()
+        request = {"tags": [_messages.tag("celery_id", task_id)], "waitingOnly": not terminate, "reason": "revoked"}
+        for cancelled in network.ask("Tasks/CancelCalls", request).get("calls", ()):
+            if cancelled.get("state") != "cancelled":
+                continue
+            call = network.ask("Tasks/GetCall", {"id": cancelled["id"], "arguments": True})
+            message = _messages.message_of(call)
+            if "revoked" not in message:
+                message["revoked"] = "terminated" if terminate and call.get("attempts") else "revoked"
+            message["headers"]["eta"] = None
+            _messages.send(self._prefix, message, "revoke-" + call["id"], _REVOKE_PRIORITY)
+
+    def _workers(self) -> Iterator[str]:
+        """Yields a worker name for each live Celery processor with this application's prefix."""
+        request = {"kind": "KIND_PROCESSOR"}
+        while True:
+            page = _client.current().ask("Objects/List", request)
+            for found in page.get("objects", ()):
+                if found["processor"].get("app") == "celery" and found["processor"].get("appPrefix", "") == self._prefix and _is_live(found):
+                    yield "celery@" + found["name"]
+            if not page.get("nextPageToken"):
+                return
+            request["pageToken"] = page["nextPageToken"]
+
+
+def _is_live(processor: dict[str, Any]) -> bool:
+    """Reports whether a processor responds to control commands. Like a Celery worker, it does while it replaces a process."""
+    if processor.get("status") == "starting" and processor["processor"].get("proven"):
+        related = _client.current().ask("Objects/Get", {"kind": "KIND_PROCESSOR", "name": processor["name"]}).get("related", ())
+        return any("deployment" in found for found in related)
+    return processor.get("status") == "running"
+
+
+class Transport(virtual.Transport):
+    """The value of Celery's setting `broker_transport`. It finds the network as `connect()` describes."""
+
+    Channel = Channel
+    driver_type = driver_name = "elasticcode"
+    polling_interval = 0.05  # seconds between checks for the replies to a control command
+    connection_errors = (Unreachable, Full)  # Celery retries the publish, and then raises OperationalError

@@ -1,0 +1,1 @@
+"""The transactions of actors, and the replay of durable functions."""

@@ -1,0 +1,201 @@
+"""The changes of an actor's method or a durable function: its state, reminders and submitted calls.
+
+docs/internals/worker-protocol.md specifies their JSON. See _scope for the rules on imports.
+"""
+
+from __future__ import annotations
+
+import json
+
+from .._values import _tags
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from types import ModuleType
+    from typing import Any, Callable
+
+    Encode = Callable[[Any, str], bytes]  # returns a value's JSON, or raises an error that uses the given name
+
+# These limits are those of messages/durable.go.
+MAX_STATE = 256 << 10  # bytes of a state, a checkpoint or an item
+MAX_REQUESTS = 256  # of a turn or a plain method
+MAX_VALUE = 64 << 20  # bytes
+
+dumps = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+
+
+class Rejected(Exception):
+    """An attempt cannot commit. `type` is the type of its failure."""
+
+    def __init__(self, message: str, type: str = "bad_result") -> None:
+        super().__init__(message)
+        self.type = type
+
+
+def loads(text: str) -> Any:
+    """Decodes a state or a checkpoint."""
+    if _tags.PREFIX not in text:
+        return json.loads(text)
+    from .._values import _codec  # slow to import
+
+    return _codec.loads(text)
+
+
+def size_of(text: str) -> int:
+    return len(text) if text.isascii() else len(text.encode())
+
+
+def bounded(data: bytes, what: str) -> bytes:
+    """Returns the JSON of a state, a checkpoint or an item, unless it is too large."""
+    if len(data) > MAX_STATE:
+        raise Rejected(f"{what} is too large: {len(data)} bytes of JSON (limit {MAX_STATE})")
+    return data
+
+
+def actor_name(cls: type) -> str | None:
+    """Returns the name that @actor gave to a class, or None. A subclass does not inherit it."""
+    return vars(cls).get("__actor_name__")
+
+
+def find_actor(module: ModuleType, name: str) -> type | None:
+    """Returns the class of a module's actor."""
+    classes = [value for value in vars(module).values() if isinstance(value, type)]
+    named = getattr(module, name, None)
+    return next((cls for cls in classes if actor_name(cls) == name and cls.__module__ == module.__name__), named if isinstance(named, type) else None)
+
+
+class Request:
+    """A call or workflow to submit, or a cancellation. `args` and `tree` are JSON."""
+
+    __slots__ = ("fields", "args", "tree", "number", "outcome", "waiters", "cancels", "cancelled")
+
+    def __init__(self, fields: dict[str, Any], args: str = "", tree: str = "") -> None:
+        self.fields, self.args, self.tree = fields, args, tree
+        self.number = 0  # assigned when the request is sent
+        self.outcome: Mapping[str, Any] | None = None
+        self.waiters: list[Any] = []  # futures that wait for the outcome
+        self.cancels: Request | None = None  # the request that this one cancels
+        self.cancelled = False  # a cancellation of this request exists
+
+    def size(self) -> int:
+        return size_of(self.args) + size_of(self.tree)
+
+    def json(self) -> str:
+        text = f'{dumps(self.fields)[:-1]},"number":{self.number}'
+        if self.tree:
+            text += ',"tree":' + self.tree
+        return f'{text},"args":{self.args}}}' if self.args else text + "}"
+
+
+class Transaction:
+    """What one run of a method has changed, apart from its attributes."""
+
+    durable = False
+
+    def __init__(self, actor: type | None, actor_id: str) -> None:
+        self.actor, self.actor_id = actor, actor_id
+        self.requests: list[Request] = []
+        self.reminders: dict[str, dict[str, Any]] = {}
+        self.deleted = False
+        self.constructing = False
+        self.ended = False  # the method has returned, though tasks that it started may still run
+
+    def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
+        self.check_change()
+        request = Request(fields, args, tree)
+        self.requests.append(request)
+        request.number = len(self.requests)
+        return request
+
+    def remind(self, method: str, **fields: Any) -> None:
+        self.check_change()
+        self.reminders[method] = {"method": method, **fields}
+
+    def delete_state(self) -> None:
+        self.check_change()
+        self.deleted = True
+        self.reminders.clear()
+
+    def check_change(self) -> None:
+        if self.ended:
+            raise Rejected("the actor's method has already returned, so this change can no longer be saved")
+        if self.constructing:
+            raise Rejected("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method")
+
+    def actor_changes(self, state: bytes | None) -> list[str]:
+        """Returns the members of the changes frame that concern the actor."""
+        members = ['"delete_state":true'] if self.deleted else [] if state is None else ['"state":' + state.decode()]
+        if self.reminders:
+            members.append('"reminders":' + dumps(list(self.reminders.values())))
+        return members
+
+    def commit(self, state: bytes | None, readonly: bool) -> str:
+        """Returns the changes of a plain method that has returned, or "" if there are none."""
+        members = self.actor_changes(state)
+        if readonly and (members or self.requests):
+            what = "submitted a call" if self.requests else "set a reminder" if self.reminders else "changed the actor's state"
+            raise Rejected(f"the method is @readonly, but it {what}; remove @readonly to allow this", "read_only")
+        if len(self.requests) > MAX_REQUESTS:
+            raise Rejected(
+                f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable"
+            )
+        if self.requests:
+            if (size := sum(map(Request.size, self.requests))) > MAX_VALUE:
+                raise Rejected(f"the arguments of the submitted calls are too large: {size} bytes of JSON (limit {MAX_VALUE})")
+            members.append(f'"requests":[{",".join(map(Request.json, self.requests))}]')
+        return f"{{{','.join(members)}}}" if members else ""
+
+
+class Activation:
+    """An instance of an actor. Its private attributes last from call to call, and the public ones are reloaded."""
+
+    def __init__(self, transaction: Transaction, encode: Encode) -> None:
+        assert transaction.actor is not None
+        transaction.constructing = True
+        self.instance = transaction.actor()
+        transaction.constructing = False
+        if not hasattr(self.instance, "__dict__"):
+            raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
+        self._encode = encode
+        defaults = self._public()
+        self._names = defaults.keys()
+        self._defaults = self.state = encode(defaults, "state")
+
+    def _public(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
+
+    def load(self, stored: dict[str, Any] | None, known: bool = False) -> None:
+        """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
+
+        known means that self.state is already the JSON of the stored state, which saves encoding it again.
+        """
+        if stored is None:
+            stored = loads(self._defaults.decode())
+        elif not self._names <= stored.keys():
+            stored, known = {**loads(self._defaults.decode()), **stored}, False
+        attributes = vars(self.instance)
+        for name in [*attributes]:
+            if name[:1] != "_":
+                del attributes[name]
+        for name, value in stored.items():
+            if name[:1] != "_":
+                attributes[name] = value
+        if not known:
+            self.state = self._encode(self._public(), "state")
+
+    def changed(self) -> bytes | None:
+        """Returns the new state, or None if it is the one that was loaded."""
+        state = self._encode(self._public(), "state")
+        if state == self.state:
+            return None
+        self.state = bounded(state, "state")
+        return state
+
+
+def check_result(value: Any) -> None:
+    """Rejects the return values that only a plain function may have, or that lack an await."""
+    if hasattr(type(value), "__workflow__"):
+        raise Rejected("an actor method or durable function cannot return a workflow; call the workflow's submit() instead")
+    if hasattr(type(value), "__await__"):
+        raise Rejected(f"the function returned {value!r}, which was not awaited; in a @durable function, write `return await …`")

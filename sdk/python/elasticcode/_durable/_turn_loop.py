@@ -1,0 +1,289 @@
+"""The event loop of one durable call. It has no I/O, and its clock is the time of the current turn.
+
+Journals depend on the order in which it runs callbacks. See _scope for the rules on imports.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import os
+import sys
+import traceback
+from collections import deque
+from contextvars import copy_context
+from heapq import heappop, heappush
+from typing import TYPE_CHECKING, Any, Callable, NoReturn
+
+if TYPE_CHECKING:
+    from contextvars import Context
+    from types import FrameType
+
+    _Loop = object  # most methods of the real base class are replaced below, so type checkers see it as abstract
+else:
+    _Loop = asyncio.AbstractEventLoop
+
+_NEVER = 1e10  # seconds from which a timer never fires
+_MAX_CLOSES = 100  # attempts to close a coroutine that ignores GeneratorExit
+_OWN = ("elasticcode.", "flow_runner.", __package__.rpartition(".")[0] + ".")  # prefixes of Flow's own packages
+_LIBRARIES = (os.path.dirname(os.__file__) + os.sep, "<frozen ")
+_user_files: dict[str, str] = {}  # base names by path, or "" for the files of libraries
+
+
+def _is_own(frame: FrameType) -> bool:
+    return f"{frame.f_globals.get('__package__')}.".startswith(_OWN)
+
+
+class Stall(BaseException):
+    """The call cannot continue. `type` is `mismatch`, `forbidden_io` or `missing_code`."""
+
+    def __init__(self, type: str, message: str) -> None:
+        super().__init__(message)
+        self.type = type
+
+
+class Discarded(BaseException):
+    """Stops the `finally` blocks of a coroutine that is dropped from memory. The call itself continues."""
+
+
+class Handle:
+    """A scheduled callback."""
+
+    __slots__ = ("callback", "args", "context", "seconds", "deadline", "line")
+
+    def __init__(self, callback: Callable[..., object], args: tuple[Any, ...], context: Context | None) -> None:
+        self.callback: Callable[..., object] | None = callback
+        self.args, self.context = args, copy_context() if context is None else context
+        self.seconds, self.deadline, self.line = 0.0, 0, ""
+
+    def cancel(self) -> None:
+        self.callback, self.args = None, ()
+
+    def cancelled(self) -> bool:
+        return self.callback is None
+
+    def when(self) -> float:
+        return self.seconds
+
+
+# asyncio iterates over sets of futures. With the default hash, their order would depend on memory addresses.
+
+
+class _Future(asyncio.Future):  # type: ignore[type-arg]
+    order = 0
+
+    def __hash__(self) -> int:
+        return self.order
+
+
+class _Task(asyncio.Task):  # type: ignore[type-arg]
+    def __init__(self, coroutine: Any, order: int, **options: Any) -> None:
+        self.order = order
+        super().__init__(coroutine, **options)
+
+    def __hash__(self) -> int:
+        return self.order
+
+
+class TurnLoop(_Loop):
+    """Runs callbacks only inside `with loop:`, when settle() is called. Times are Unix microseconds."""
+
+    def __init__(self, salt: int, file: str) -> None:
+        """salt keeps the hashes of different calls apart. file is the path of the function's source code."""
+        self.now = self._start = 0
+        self.tasks: dict[asyncio.Task[Any], None] = {}  # those that have not ended, oldest first
+        self.stopped: BaseException | None = None  # a Stall or Discarded
+        self.running = False
+        self._salt, self._created, self._file = salt, 0, file
+        self._ready: deque[Handle] = deque()
+        self._timers: list[tuple[int, int, Handle]] = []
+
+    def __enter__(self) -> None:
+        self._outer = asyncio._get_running_loop(), sys.get_asyncgen_hooks()
+        asyncio._set_running_loop(self)  # type: ignore[arg-type]
+        sys.set_asyncgen_hooks(None, self._finalize)
+        self.running = True
+
+    def __exit__(self, *_: object) -> None:
+        self.running = False
+        loop, hooks = self._outer
+        asyncio._set_running_loop(loop)
+        sys.set_asyncgen_hooks(*hooks)
+
+    def _finalize(self, generator: Any) -> None:
+        if self.running and self.stopped is None:
+            self.create_task(generator.aclose())
+
+    def advance(self, now: int) -> None:
+        """Sets the clock. time() counts from the first turn, so that floats keep their microseconds."""
+        self.now, self._start = now, self._start or now
+
+    def settle(self) -> None:
+        """Runs until every task waits. Raises the Stall that a task has caused."""
+        ready = self._ready
+        while ready:
+            handle = ready.popleft()
+            if handle.callback is None:
+                continue
+            try:
+                handle.context.run(handle.callback, *handle.args)
+            except (SystemExit, Stall):
+                pass  # the task has stored it as its exception
+            except Exception as error:
+                self.call_exception_handler({"message": "Exception in a callback", "exception": error})
+            if self.stopped is not None:
+                raise self.stopped
+
+    def next_timer(self) -> Handle | None:
+        timers = self._timers
+        while timers and timers[0][2].callback is None:
+            heappop(timers)
+        return timers[0][2] if timers else None
+
+    def fire(self, until: int) -> bool:
+        """Schedules the first timer if it is due by the given time, and reports whether it was."""
+        timer = self.next_timer()
+        if timer is None or timer.deadline > until:
+            return False
+        self._ready.append(heappop(self._timers)[2])
+        return True
+
+    def drop_timers(self) -> None:
+        self._timers.clear()
+
+    def discard(self) -> None:
+        """Closes all coroutines. Their `finally` blocks run, but every attempt to wait or submit raises Discarded."""
+        self.stopped = Discarded()
+        if self.tasks:
+            with self:
+                for task in list(self.tasks):
+                    task._log_destroy_pending = False  # type: ignore[attr-defined]
+                    _close(task.get_coro())
+        self.stopped = Discarded()  # the first one's traceback would keep frames alive
+        self.tasks.clear()
+        self._ready.clear()
+        self._timers.clear()
+
+    def check(self) -> None:
+        if self.stopped is not None:
+            raise self.stopped.with_traceback(None)
+
+    def forbid(self, what: str) -> NoReturn:
+        """Stalls the call, even if the function catches the exception."""
+        if self.stopped is None:
+            self.stopped = Stall("forbidden_io", f"{self.line() or os.path.basename(self._file)}: a durable function cannot {what}; move this to a task, and await its submit()")
+        raise self.stopped
+
+    def next_hash(self) -> int:
+        self._created += 1
+        return self._salt + self._created
+
+    # Source lines
+
+    def line(self) -> str:
+        """Returns the innermost line of user code in the running task, as FILE:LINE, or ""."""
+        frame: FrameType | None = sys._getframe(1)
+        while frame is not None and frame.f_code is not _SETTLE:
+            if not _is_own(frame) and (name := self.user_file(frame)):
+                return f"{name}:{frame.f_lineno}"
+            frame = frame.f_back
+        return ""
+
+    def user_file(self, frame: FrameType) -> str:
+        """Returns the base name of a frame's file, or "" if it belongs to a library."""
+        path = frame.f_code.co_filename
+        name = _user_files.get(path)
+        if name is None:
+            library = _is_own(frame) or path.startswith(_LIBRARIES) or "site-packages" in path or "dist-packages" in path
+            name = _user_files[path] = "" if library else os.path.basename(path)
+        return name or (os.path.basename(path) if path == self._file else "")
+
+    # The methods that asyncio uses
+
+    def time(self) -> float:
+        return (self.now - self._start) / 1e6
+
+    def call_soon(self, callback: Callable[..., object], *args: Any, context: Context | None = None) -> Handle:
+        handle = Handle(callback, args, context)
+        self._ready.append(handle)
+        return handle
+
+    def call_later(self, delay: float, callback: Callable[..., object], *args: Any, context: Context | None = None) -> Handle:
+        self.check()
+        handle = Handle(callback, args, context)
+        handle.seconds = self.time() + delay
+        if delay <= 0:
+            self._ready.append(handle)
+        elif delay < _NEVER:
+            # Rounding first removes the error of the multiplication, as in 1.1 * 1e6.
+            handle.deadline, handle.line = self.now + max(1, math.ceil(round(delay * 1e6, 2))), self.line()
+            heappush(self._timers, (handle.deadline, self.next_hash(), handle))
+        return handle
+
+    def call_at(self, when: float, callback: Callable[..., object], *args: Any, context: Context | None = None) -> Handle:
+        return self.call_later(round(when - self.time(), 6), callback, *args, context=context)
+
+    def create_future(self) -> asyncio.Future[Any]:
+        self.check()
+        future = _Future(loop=self)  # type: ignore[arg-type]
+        future.order = self.next_hash()
+        return future
+
+    def create_task(self, coro: Any, *, name: str | None = None, **options: Any) -> asyncio.Task[Any]:
+        if self.stopped is not None:
+            coro.close()
+            self.check()
+        order = self.next_hash()
+        task = _Task(coro, order, loop=self, name=name or f"Task-{self._created}", **options)
+        self.tasks[task] = None
+        task.add_done_callback(self.tasks.pop)
+        return task
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        if self.stopped is None:
+            print(context.get("message"), file=sys.stderr)
+            if (error := context.get("exception")) is not None:
+                traceback.print_exception(type(error), error, error.__traceback__)
+
+    def get_debug(self) -> bool:
+        return False
+
+    def get_task_factory(self) -> None:
+        return None
+
+    def is_running(self) -> bool:
+        return self.running
+
+    def is_closed(self) -> bool:
+        return False
+
+
+_SETTLE = TurnLoop.settle.__code__
+
+
+def _close(coroutine: Any) -> None:
+    for _ in range(_MAX_CLOSES):
+        try:
+            coroutine.close()
+        except BaseException:  # Discarded, or whatever a `finally` block raises
+            continue
+        return
+
+
+def _forbidden(what: str) -> Callable[..., NoReturn]:
+    def method(loop: TurnLoop, *_: Any, **__: Any) -> NoReturn:
+        loop.forbid(what)
+
+    return method
+
+
+for _what, _methods in {
+    "use threads": "run_in_executor call_soon_threadsafe set_default_executor",
+    "start a process": "subprocess_exec subprocess_shell",
+    "handle signals": "add_signal_handler",
+    "use files or pipes": "add_reader add_writer connect_read_pipe connect_write_pipe sendfile",
+    "use the network": "getaddrinfo getnameinfo create_connection create_server create_unix_connection create_unix_server create_datagram_endpoint start_tls "
+    "connect_accepted_socket sock_connect sock_accept sock_recv sock_recv_into sock_recvfrom sock_recvfrom_into sock_sendall sock_sendto sock_sendfile",
+}.items():
+    for _method in _methods.split():
+        setattr(TurnLoop, _method, _forbidden(_what))

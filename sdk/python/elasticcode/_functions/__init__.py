@@ -1,0 +1,1 @@
+"""Decorators for durable functions, webhooks and batched functions."""

@@ -1,0 +1,1 @@
+"""The parts of a Result: its items, members, progress and notebook display."""

@@ -1,0 +1,58 @@
+"""Iteration over the items that a generator yields."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from typing import Any
+
+from .._transport import _client, _encoding
+from ._pending import Pending
+
+_ASYNC_WAIT = 1.0  # seconds; a thread cannot be cancelled, and asyncio.run waits for it
+
+
+class Items:
+    """An iterator over the values that a generator function yields. It works with both `for` and `async for`.
+
+    If the call fails, the iterator raises the call's error after the last value.
+    """
+
+    def __init__(self, result: Pending, offset: int) -> None:
+        self.offset: int = offset  # the number of the next item; pass it to `Result.items()` to resume there
+        self._result = result
+        self._ready: deque[str] = deque()
+        self._ended = False
+
+    def __iter__(self) -> Items:
+        return self
+
+    def __next__(self) -> Any:
+        while not self._ready and not self._ended:
+            with _client.lent_cpu(blocks=True):
+                self._keep(self._fetch(_client.POLL_TIMEOUT))
+        return self._take(StopIteration)
+
+    def __aiter__(self) -> Items:
+        return self
+
+    async def __anext__(self) -> Any:
+        while not self._ready and not self._ended:
+            with _client.lent_cpu():
+                self._keep(await asyncio.to_thread(self._fetch, _ASYNC_WAIT))
+        if not self._ready:
+            await self._result
+        return self._take(StopAsyncIteration)
+
+    def _fetch(self, wait: float) -> dict[str, Any]:
+        return self._result._ask("Generators/Items", {"id": self._result.id, "offset": self.offset, "timeout": int(wait * 1000)}, wait)
+
+    def _keep(self, page: dict[str, Any]) -> None:
+        self._ready.extend(page.get("items", ()))
+        self._ended = page.get("ended", False)
+
+    def _take(self, end: type[Exception]) -> Any:
+        if not self._ready:
+            raise self._result.exception() or end
+        self.offset += 1
+        return _encoding.decode(self._ready.popleft())

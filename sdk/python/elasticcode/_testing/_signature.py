@@ -1,0 +1,65 @@
+"""Argument checks and function calls for testing.local, with the same behaviour as a worker's."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from .._transport import _client, _encoding
+from .._values import _codec
+
+
+def _signature(function: Callable[..., Any]) -> inspect.Signature | None:
+    try:
+        return inspect.signature(function, follow_wrapped=False)  # a decorator may supply some arguments itself
+    except (TypeError, ValueError):
+        return None
+
+
+def _of_worker(takes: inspect.Signature) -> list[str]:
+    return [p.name for p in takes.parameters.values() if p.name in ("plugs", "output") and p.kind in (p.POSITIONAL_OR_KEYWORD, p.KEYWORD_ONLY)]
+
+
+def routes(function: Callable[..., Any]) -> list[str]:
+    """Returns which of the parameters plugs and output a function has."""
+    takes = _signature(function)
+    return [] if takes is None else _of_worker(takes)
+
+
+def _bind(takes: inspect.Signature, args: list[Any], named: Mapping[str, Any]) -> inspect.BoundArguments:
+    own = _of_worker(takes)
+    return takes.replace(parameters=[p for p in takes.parameters.values() if p.name not in own]).bind(*args, **named)
+
+
+def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Mapping[str, Any]) -> str:
+    """Returns why a function rejects these arguments, or "" if it accepts them or its signature is unknown."""
+    if (takes := _signature(function)) is not None:
+        try:
+            _bind(takes, args, named)
+        except TypeError as error:
+            return f"wrong arguments for {socket}{takes}: {error}"
+    return ""
+
+
+def stored(value: Any, what: str = "the argument", function: object = None) -> str:
+    """Returns a value as JSON, and stores its blobs in this process. function is the one that returned the value."""
+    with _encoding.uploaded(value, _client.Here(), what, getattr(function, "__binary__", False) is True) as text:
+        return text
+
+
+def _in_form(value: Any, form: str) -> Any:
+    return _encoding.decode(stored(value), form=form) if form else value
+
+
+def call(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any]) -> Any:
+    """Calls a function, with the dicts plugs and output if it takes them."""
+    args, named = _codec.Forms(function).apply(args, dict(named), _in_form)
+    takes = _signature(function)
+    if takes is None or not _of_worker(takes):
+        return function(*args, **named)
+    given = _bind(takes, args, named)
+    given.apply_defaults()
+    bound = takes.bind_partial()
+    bound.arguments.update({**given.arguments, **{name: {} for name in _of_worker(takes)}})
+    return function(*bound.args, **bound.kwargs)

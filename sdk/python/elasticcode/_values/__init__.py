@@ -1,0 +1,1 @@
+"""Values and their formats: durations, tags, files, arrays and tables."""

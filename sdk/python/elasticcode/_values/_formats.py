@@ -1,0 +1,175 @@
+"""The binary formats of bytes, arrays and tables. See _durable._scope for the rules on imports."""
+
+from __future__ import annotations
+
+import functools
+import io
+from binascii import a2b_base64, b2a_base64
+from contextlib import suppress
+from importlib import import_module
+
+from ._tags import is_a, mark
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+BYTES = "application/octet-stream"
+ARRAY = "application/x-npy"
+ARROW = "application/vnd.apache.arrow.file"
+_TABLE = ARROW + ";class="
+_UNNAMED = "$flow.unnamed"  # the column of a Series without a name
+_LABELS = b"$flow.columns"  # in the metadata of a table: a base64 Arrow file whose index has the column labels
+_MAX_HEADER = 10 + 65535  # bytes before the data, in version 1.0 of the .npy format
+
+
+def type_of(name: str) -> str:
+    """Returns the media type for a file name."""
+    return _types().get(name[name.rfind(".") :].lower(), BYTES)
+
+
+@functools.lru_cache(maxsize=1)
+def _types() -> dict[str, str]:
+    import mimetypes  # slow to import
+
+    return {**mimetypes.MimeTypes().types_map[True], ".npy": ARRAY, ".arrow": ARROW, ".md": "text/markdown", ".webp": "image/webp"}
+
+
+class _Buffers(io.RawIOBase):
+    """A stream that keeps references to the immutable buffers that are written to it, instead of copying them."""
+
+    def __init__(self) -> None:
+        self.buffers: list[memoryview] = []
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        if len(data):
+            self.buffers.append(memoryview(data).cast("B"))
+        return len(data)
+
+
+def serialize(value: Any) -> tuple[str, list[memoryview]]:
+    """Returns a value's media type and content, which may share its memory. Raises ValueError if it cannot be encoded."""
+    if isinstance(value, (bytes, bytearray)):
+        return BYTES, [memoryview(value)]
+    try:
+        return (ARRAY, _write_array(value)) if is_a(value, "numpy.ndarray") else _write_table(value)
+    except (TypeError, ValueError, OverflowError, NotImplementedError) as error:  # Arrow's errors derive from these
+        raise ValueError(f"cannot encode the {type(value).__name__}: {'; '.join(map(str, error.args))}") from None
+
+
+def _write_array(array: Any) -> list[memoryview]:
+    if array.dtype.hasobject:
+        raise ValueError("arrays of Python objects are not supported; convert the array with astype() or tolist()")
+    if is_a(array, "numpy.ma.MaskedArray"):
+        raise ValueError("masked arrays are not supported; convert the array with filled()")
+    numpy, out = _package("numpy"), io.BytesIO()
+    if array.dtype.kind not in "biufcmMSU" or not array.nbytes:  # a structured array may need a later version of the format
+        numpy.save(out, array, allow_pickle=False)
+        return [memoryview(out.getvalue())]
+    header = numpy.lib.format.header_data_from_array_1_0(array)
+    numpy.lib.format.write_array_header_1_0(out, header)
+    data = numpy.ascontiguousarray(array.T if header["fortran_order"] else array)
+    return [memoryview(out.getvalue()), memoryview(data.reshape(-1).view("uint8"))]
+
+
+def _write_table(table: Any) -> tuple[str, list[memoryview]]:
+    if is_a(table, "polars.DataFrame"):
+        return _TABLE + "polars.DataFrame", [memoryview(table.write_ipc(None, compression="uncompressed").getvalue())]
+    arrow, cls, out = _arrow(), "pyarrow.Table", _Buffers()
+    if is_a(table, "pandas.Series"):
+        table, cls = _from_pandas(table.to_frame(_UNNAMED) if table.name is None else table.to_frame()), "pandas.Series"
+    elif is_a(table, "pandas.DataFrame"):
+        table, cls = _from_pandas(table), "pandas.DataFrame"
+    for field in table.schema:  # pyarrow writes these columns, but cannot read them
+        if arrow.types.is_dictionary(field.type) and getattr(field.type.value_type, "extension_name", "").startswith("pandas."):
+            raise ValueError("cannot send a pandas column with categories that are intervals or periods; pass labels= to pandas.cut(), or convert the column with astype(str)")
+    with arrow.ipc.new_file(out, table.schema) as writer:
+        writer.write_table(table.unify_dictionaries())  # the file format allows one dictionary for each column
+    return _TABLE + cls, out.buffers
+
+
+def _from_pandas(frame: Any) -> Any:
+    """Converts a DataFrame to an Arrow table.
+
+    Arrow turns column labels into strings, and cannot restore labels such as categories, dates or booleans. It does
+    restore them in an index, so they are also stored as the index of a second table.
+    """
+    convert, labels = _arrow().Table.from_pandas, frame.columns
+    if all(level.inferred_type in ("string", "integer", "empty", "mixed-integer") for level in getattr(labels, "levels", [labels])):
+        return convert(frame)
+    frame = frame.copy(deep=False)
+    frame.columns = [str(label) for label in labels]
+    table = convert(frame)
+    try:
+        _, buffers = _write_table(convert(_package("pandas").DataFrame(index=labels)))
+    except (TypeError, ValueError, NotImplementedError):  # labels that Arrow cannot represent stay strings
+        return table
+    return table.replace_schema_metadata({**table.schema.metadata, _LABELS: b2a_base64(b"".join(buffers))})
+
+
+def _package(name: str) -> Any:
+    try:
+        return import_module(name)
+    except ImportError as error:
+        raise ValueError(f"the package {name} is required; install it, or add it to the repository's requirements ({error})") from None
+
+
+def _arrow() -> Any:
+    arrow = _package("pyarrow")
+    if [int(part) for part in arrow.__version__.split(".")[:3] if part.isdigit()] < [14, 0, 1]:
+        raise ValueError(f"pyarrow 14.0.1 or later is required, because version {arrow.__version__} has a vulnerability that lets a malicious table run code")
+    return arrow
+
+
+def _read_array(data: Any) -> Any:
+    numpy, head = _package("numpy"), io.BytesIO(data[:_MAX_HEADER])
+    if numpy.lib.format.read_magic(head) == (1, 0):
+        shape, fortran, dtype = numpy.lib.format.read_array_header_1_0(head)
+        if not dtype.hasobject and dtype.itemsize and min(shape, default=1) > 0:
+            return numpy.ndarray(shape, dtype, data, head.tell(), order="F" if fortran else "C")
+    return numpy.lib.format.read_array(io.BytesIO(data), allow_pickle=False)
+
+
+def _read_table(data: Any) -> Any:
+    arrow = _arrow()
+    table = arrow.ipc.open_file(arrow.py_buffer(data)).read_all()
+    table.validate(full=True)  # invalid offsets would read other memory
+    return table
+
+
+def _read_frame(data: Any) -> Any:
+    _package("pandas")
+    with suppress(ImportError):  # registers intervals and periods, which pandas otherwise does only when it writes them
+        import_module("pandas.core.arrays.arrow.extension_types")
+    table = _read_table(data)
+    frame = table.to_pandas(integer_object_nulls=True).copy()  # without the copy, some columns are read-only
+    if labels := (table.schema.metadata or {}).get(_LABELS):
+        frame.columns = _read_table(a2b_base64(labels)).to_pandas().index
+    return frame
+
+
+def _read_series(data: Any) -> Any:
+    series = _read_frame(data).iloc[:, 0]
+    return series.rename(None) if series.name == _UNNAMED else series
+
+
+# Received values are marked, so that they stay blobs when a function forwards them or an actor stores them.
+DECODERS: dict[str, Callable[[Any], Any]] = {
+    BYTES: bytes,
+    ARRAY: lambda data: mark(_read_array(data)),
+    _TABLE + "pandas.DataFrame": lambda data: mark(_read_frame(data)),
+    _TABLE + "pandas.Series": lambda data: mark(_read_series(data)),
+    _TABLE + "polars.DataFrame": lambda data: _package("polars").read_ipc(io.BytesIO(data)),
+    _TABLE + "pyarrow.Table": _read_table,
+}
+
+
+def deserialize(media_type: str, data: Any) -> Any:
+    """Decodes a writable buffer, which the value may go on using. Raises ValueError if the decoder fails."""
+    try:
+        return DECODERS[media_type](data)
+    except Exception as error:  # each library has its own errors
+        raise ValueError(f"cannot decode a blob of type {media_type}: {error}") from None
