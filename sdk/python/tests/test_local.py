@@ -25,9 +25,6 @@ from elasticcode import (  # noqa: E402
     RemoteError,
     Result,
     Socket,
-    _client,
-    _http,
-    _time,
     funnel,
     parallel,
     pipeline,
@@ -36,6 +33,8 @@ from elasticcode import (  # noqa: E402
     testing,
     this_call,
 )
+from elasticcode._transport import _client, _http  # noqa: E402
+from elasticcode._values import _time  # noqa: E402
 from elasticcode.errors import remote_error  # noqa: E402
 from elasticcode.tree import Tree, expr, filter_items, switch, template, value  # noqa: E402
 

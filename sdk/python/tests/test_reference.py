@@ -18,7 +18,7 @@ class Reference(unittest.TestCase):
     def test_every_exported_name_is_documented(self):
         documented = {}
         for _, package, entries in reference.SECTIONS:
-            documented.setdefault(package, set()).update(entry.partition(".")[2] for entry in entries.split())
+            documented.setdefault(package, set()).update(entry.rpartition(".")[2] for entry in entries.split())
         for package, names in documented.items():
             with self.subTest(package):
                 module = importlib.import_module(package)
