@@ -6,12 +6,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"mime"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,8 +21,6 @@ import (
 	"github.com/elasticcode/flow/internal/builtin/catalog"
 )
 
-const maxRedirects = 10
-
 // routingHeaders make some servers and proxies handle a request as if it had another URL. Connection
 // makes a proxy remove the headers that it names.
 var routingHeaders = []string{"Host", "Connection", "Forwarded", "X-Forwarded-Host", "X-Forwarded-Prefix", "X-Forwarded-Uri", "X-Original-Url", "X-Rewrite-Url"}
@@ -32,8 +28,9 @@ var routingHeaders = []string{"Host", "Connection", "Forwarded", "X-Forwarded-Ho
 // service is an HTTP connection.
 type service struct {
 	base   baseURL
-	header http.Header // sent with every request; callers cannot replace these
-	client *http.Client
+	header http.Header       // sent with every request; callers cannot replace these
+	reads  *http.Transport   // reuses connections
+	writes *http.Transport   // opens a connection for each request
 	mask   *strings.Replacer // hides the connection's settings in errors
 }
 
@@ -61,18 +58,9 @@ func openHTTP(s settings) (map[string]function, error) {
 		h.header.Set("Authorization", "Bearer "+token)
 	}
 	h.mask = maskOf(base, h.header, password)
-	h.client = &http.Client{Transport: s.transport(), Timeout: ioTimeout, CheckRedirect: h.checkRedirect}
+	h.reads, h.writes = s.transport(), s.transport()
+	h.writes.DisableKeepAlives = true
 	return map[string]function{"request": h.request}, nil
-}
-
-func (h *service) checkRedirect(next *http.Request, before []*http.Request) error {
-	if len(before) > maxRedirects {
-		return &failure{kind: "HTTPClientError", message: fmt.Sprintf("the server redirected the request more than %d times", maxRedirects)}
-	}
-	if !h.base.contains(next.URL) {
-		return forbiddenf("the server redirected the request to an address outside the connection's URL, on the host %s", next.URL.Host)
-	}
-	return nil
 }
 
 type httpArguments struct {
@@ -93,17 +81,17 @@ func (h *service) request(ctx context.Context, c *call) (any, error) {
 	if err := c.bind(catalog.HTTP, &args); err != nil {
 		return nil, err
 	}
-	request, err := h.newRequest(ctx, c.id, args)
+	request, err := h.newRequest(c.id, args)
 	if err != nil {
 		return nil, err
 	}
-	response, err := h.client.Do(request)
-	if withURL, ok := errors.AsType[*url.Error](err); ok {
-		masked := *failureOf(withURL.Err) // the URL may be secret, and a redirect can repeat it
+	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
+	defer cancel()
+	response, err := h.follow(ctx, request)
+	if err != nil {
+		masked := *failureOf(err) // the URL may be secret, and a redirect can repeat it
 		masked.message = h.mask.Replace(masked.message)
 		return nil, &masked
-	} else if err != nil {
-		return nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := readContent(response.Body, "response")
@@ -113,7 +101,7 @@ func (h *service) request(ctx context.Context, c *call) (any, error) {
 	return describe(response, body), err
 }
 
-func (h *service) newRequest(ctx context.Context, id string, args httpArguments) (*http.Request, error) {
+func (h *service) newRequest(id string, args httpArguments) (*httpRequest, error) {
 	method := strings.ToUpper(args.Method)
 	if !slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}, method) { // TRACE would echo the credentials
 		return nil, invalidf("the method must be GET, HEAD, POST, PUT, PATCH, DELETE or OPTIONS, not %.40q", args.Method)
@@ -123,11 +111,14 @@ func (h *service) newRequest(ctx context.Context, id string, args httpArguments)
 		return nil, err
 	}
 	header := http.Header{"Idempotency-Key": {id}}
-	var body io.Reader
-	if text, isString := plainText(args.Body); isString {
-		body, header["Content-Type"] = strings.NewReader(text), []string{"text/plain; charset=utf-8"}
-	} else if text != "null" {
-		body, header["Content-Type"] = strings.NewReader(text), []string{"application/json"}
+	body, isString := plainText(args.Body)
+	switch {
+	case isString:
+		header.Set("Content-Type", "text/plain; charset=utf-8")
+	case body == "null":
+		body = ""
+	default:
+		header.Set("Content-Type", "application/json")
 	}
 	for name, value := range args.Headers {
 		text, _ := plainText(value)
@@ -142,12 +133,7 @@ func (h *service) newRequest(ctx context.Context, id string, args httpArguments)
 	for name, values := range h.header {
 		header[name] = values
 	}
-	request, err := http.NewRequestWithContext(ctx, method, u.String(), body)
-	if err != nil {
-		return nil, invalidf("the path %.200q is not valid in a URL", args.Path)
-	}
-	request.Header = header
-	return request, nil
+	return &httpRequest{method, u, header, body}, nil
 }
 
 // isReserved reports whether calls cannot set a header. Many servers read an underscore as a dash.

@@ -149,3 +149,53 @@ func TestRestrictedConnectionsCannotReachLoopback(t *testing.T) {
 		t.Errorf("the server got %d connections", n)
 	}
 }
+
+func TestHTTPWritesAreSentOnce(t *testing.T) {
+	var received atomic.Int32
+	url := serveHTTP(t, func(_ http.ResponseWriter, r *http.Request) {
+		if io.Copy(io.Discard, r.Body); r.URL.Path == "/lost" {
+			received.Add(1)
+			panic(http.ErrAbortHandler)
+		}
+	})
+	c := connect(t, settings{Source: "http", Variables: map[string]string{"URL": url}})
+	for _, method := range []string{"POST", "PUT", "PATCH", "DELETE"} {
+		for _, body := range []string{"null", "{}"} {
+			c.want("request", `{}`, `"status":200`) // these two may leave a connection open
+			c.want("request", `{"method": "POST"}`, `"status":200`)
+			c.want("request", fmt.Sprintf(`{"method": %q, "path": "lost", "body": %s}`, method, body), "retry 0 ConnectionError")
+			if n := received.Swap(0); n != 1 {
+				t.Errorf("%s with the body %s arrived %d times", method, body, n)
+			}
+		}
+	}
+}
+
+func TestHTTPRedirectsKeepWritesAndCookies(t *testing.T) {
+	url := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		var status int
+		if _, err := fmt.Sscanf(r.URL.Path, "/%d", &status); err == nil {
+			w.Header().Set("Set-Cookie", "session=new")
+			w.Header().Set("Location", r.URL.Query().Get("to"))
+			w.WriteHeader(status)
+			return
+		}
+		fmt.Fprintf(w, "%s (%s) %s [%s]", r.Method, body, r.Header["Content-Type"], r.Header.Get("Cookie"))
+	})
+	c := connect(t, settings{Source: "http", Variables: map[string]string{"URL": url}})
+	for _, method := range []string{"POST", "PUT", "PATCH", "DELETE"} {
+		for _, status := range []int{301, 302, 303, 307, 308} {
+			want := method + " (1) [application/json] [session=new]"
+			if status == 303 || status == 302 && method == "POST" {
+				want = "GET () [] [session=new]"
+			}
+			c.want("request", fmt.Sprintf(`{"method": %q, "path": "%d?to=end", "body": 1}`, method, status), want)
+		}
+	}
+	c.want("request", `{"path": "302?to=end", "headers": {"Cookie": "session=old; a=1"}}`, "[a=1; session=new]")
+	c.want("request", `{"path": "end"}`, "GET () [] []")
+	c.want("request", `{"path": "302"}`, `"status":302`)
+	c.want("request", `{"path": "302?to=`+strings.Repeat("302?to=", maxRedirects-1)+`end"}`, `"status":200`)
+	c.want("request", `{"path": "302?to=`+strings.Repeat("302?to=", maxRedirects)+`end"}`, "more than 10 times")
+}
