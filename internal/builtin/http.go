@@ -127,11 +127,19 @@ func (h *service) newRequest(id string, args httpArguments) (*httpRequest, error
 			return nil, invalidf("the header %.100q has an invalid name or value", name)
 		case h.isReserved(name):
 			return nil, forbiddenf("a call cannot set the header %s; only the connection's settings can", name)
+		case string(value) == "null":
+			header[name] = nil // which also suppresses the default User-Agent
+		default:
+			header.Set(name, text)
 		}
-		header.Set(name, text)
 	}
 	for name, values := range h.header {
 		header[name] = values
+	}
+	if !isString && body != "" {
+		if body, err = encodeBody(args.Body, header.Get("Content-Type")); err != nil {
+			return nil, err
+		}
 	}
 	return &httpRequest{method, u, header, body}, nil
 }

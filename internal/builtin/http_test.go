@@ -199,3 +199,21 @@ func TestHTTPRedirectsKeepWritesAndCookies(t *testing.T) {
 	c.want("request", `{"path": "302?to=`+strings.Repeat("302?to=", maxRedirects-1)+`end"}`, `"status":200`)
 	c.want("request", `{"path": "302?to=`+strings.Repeat("302?to=", maxRedirects)+`end"}`, "more than 10 times")
 }
+
+func TestHTTPFormsAndNulls(t *testing.T) {
+	url := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		fmt.Fprintf(w, "%s (%s) %s %s", r.RequestURI, body, r.Header["X-Tenant"], r.Header["Idempotency-Key"])
+	})
+	c := connect(t, settings{Source: "http", Variables: map[string]string{"URL": url}})
+	const form = `{"method": "POST", "headers": {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}, "body": `
+	c.want("request", form+`{"scope": "a b&c", "n": [1, null, true], "no": null}}`, "(n=1&n=true&scope=a+b%26c)")
+	c.want("request", form+`"a=b+c"}`, "(a=b+c)")
+	c.want("request", form+`{"a": {"b": 1}}}`, `InvalidArgument: the form field "a"`)
+	c.want("request", form+`[1]}`, "InvalidArgument")
+	c.want("request", `{"headers": {"Content-Type": "multipart/form-data"}, "body": {}}`, "InvalidArgument")
+	c.want("request", `{"headers": {"X-Tenant": null, "Idempotency-Key": null}, "query": {"a": [null, 1]}}`, "/?a=1 () [] []")
+	c = connect(t, settings{Source: "http", Variables: map[string]string{"URL": url, "HEADERS": `{"Content-Type": "application/x-www-form-urlencoded"}`}})
+	c.want("request", `{"method": "POST", "body": {"a": 1}}`, "(a=1)")
+	c.want("request", `{"headers": {"Content-Type": null}}`, "Forbidden")
+}

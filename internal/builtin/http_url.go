@@ -49,11 +49,7 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 		return nil, invalidf("the query in the path is not valid: %v", err)
 	}
 	for name, value := range query {
-		var list []json.RawMessage
-		if json.Unmarshal(value, &list) != nil { // null is an empty list
-			list = []json.RawMessage{value}
-		}
-		for _, element := range list {
+		for _, element := range fieldValues(value) {
 			text, _ := plainText(element)
 			values.Add(name, text)
 		}
