@@ -38,6 +38,7 @@ func (h *service) follow(ctx context.Context, r *httpRequest) (*http.Response, e
 		if r.url, err = r.url.Parse(location); err != nil {
 			return nil, fmt.Errorf("the server redirected the request to the invalid address %q", location)
 		}
+		preserveEscapes(r.url)
 		if !h.base.contains(r.url) {
 			return nil, forbiddenf("the server redirected the request to an address outside the connection's URL, on the host %s", r.url.Host)
 		}

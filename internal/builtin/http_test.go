@@ -217,3 +217,16 @@ func TestHTTPFormsAndNulls(t *testing.T) {
 	c.want("request", `{"method": "POST", "body": {"a": 1}}`, "(a=1)")
 	c.want("request", `{"headers": {"Content-Type": null}}`, "Forbidden")
 }
+
+func TestHTTPPathsKeepTheirValues(t *testing.T) {
+	url := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.RequestURI) })
+	c := connect(t, settings{Source: "http", Variables: map[string]string{"URL": url}})
+	for path, want := range map[string]string{
+		"/orders/7#x/note":      "/orders/7%23x/note",
+		"/a%2Fb c/é":            "/a%2Fb%20c/%C3%A9",
+		"/find?tag=#1":          "/find?tag=%231",
+		url + "/a%2Fb c#anchor": "/a%2Fb%20c",
+	} {
+		c.want("request", fmt.Sprintf(`{"path": %q}`, path), `"body":"`+want+`"`)
+	}
+}

@@ -20,6 +20,7 @@ func parseBase(text string) (baseURL, *url.Userinfo, error) {
 	}
 	user := u.User
 	u.User, u.Fragment = nil, ""
+	preserveEscapes(u)
 	return baseURL{u}, user, nil
 }
 
@@ -30,6 +31,7 @@ var absoluteURL = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*://`)
 func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.URL, error) {
 	whole := path
 	if !absoluteURL.MatchString(path) {
+		path := strings.ReplaceAll(path, "#", "%23") // a fragment is never sent, so this is part of a value
 		whole = b.Scheme + "://" + b.Host + b.EscapedPath()
 		if path != "" && path[0] != '?' {
 			whole = strings.TrimSuffix(whole, "/") + "/" + strings.TrimPrefix(path, "/")
@@ -41,6 +43,7 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 	if err != nil {
 		return nil, invalidf("the path %.200q is not valid in a URL; write a percent sign as %%25", path)
 	}
+	preserveEscapes(u)
 	if !b.contains(u) {
 		return nil, forbiddenf("the path %.200q leads outside the connection's URL", path)
 	}
@@ -59,6 +62,15 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 	}
 	u.RawQuery, u.Fragment = values.Encode(), ""
 	return u, nil
+}
+
+// notInPath matches the characters that must be escaped in a path.
+var notInPath = regexp.MustCompile(`[^A-Za-z0-9._~!$&'()*+,;=:@/%\[\]-]`)
+
+// preserveEscapes escapes the rest of a partly escaped path. Otherwise net/url would encode the decoded
+// path again, which turns %2F into a slash.
+func preserveEscapes(u *url.URL) {
+	u.RawPath = notInPath.ReplaceAllStringFunc(u.RawPath, url.PathEscape)
 }
 
 // contains reports whether a URL is the base URL or below it.

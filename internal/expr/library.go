@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
@@ -27,6 +28,7 @@ func newEnv() (*cel.Env, error) {
 		ext.Encoders(ext.EncodersVersion(0)), // only base64, because its JSON functions exceed any cost limit
 		cel.Function("json.encode", cel.Overload("encode_json", []*cel.Type{cel.DynType}, text, cel.UnaryBinding(encodeJSON))),
 		cel.Function("json.decode", cel.Overload("decode_json", []*cel.Type{text}, cel.DynType, cel.UnaryBinding(decodeJSON))),
+		cel.Function("url.encode", cel.Overload("encode_url", []*cel.Type{text}, text, cel.UnaryBinding(encodeURL))),
 		cel.Function("replace",
 			cel.MemberOverload("string_replace_string_string", []*cel.Type{text, text, text}, text, cel.FunctionBinding(replace)),
 			cel.MemberOverload("string_replace_string_string_int", []*cel.Type{text, text, text, cel.IntType}, text, cel.FunctionBinding(replace))),
@@ -71,6 +73,15 @@ func replace(args ...ref.Val) ref.Val {
 		return types.WrapErr(errTooLarge)
 	}
 	return types.String(strings.Replace(text, old, by, n))
+}
+
+// encodeURL implements url.encode. The result is valid both as a path segment and in a query.
+func encodeURL(text ref.Val) ref.Val {
+	encoded := strings.ReplaceAll(url.QueryEscape(string(text.(types.String))), "+", "%20")
+	if len(encoded) > MaxResult {
+		return types.WrapErr(errTooLarge)
+	}
+	return types.String(encoded)
 }
 
 // sortedFunction cannot be written in an expression, because its name is not an identifier.
