@@ -8,13 +8,9 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"mime"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
-	"unicode/utf8"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -69,13 +65,6 @@ type httpArguments struct {
 	Body           json.RawMessage
 }
 
-type httpResponse struct {
-	Status   int               `json:"status"`
-	Headers  map[string]string `json:"headers"`
-	Body     any               `json:"body"`
-	Encoding string            `json:"encoding,omitempty"` // base64 if the body is not text
-}
-
 func (h *service) request(ctx context.Context, c *call) (any, error) {
 	var args httpArguments
 	if err := c.bind(catalog.HTTP, &args); err != nil {
@@ -95,6 +84,7 @@ func (h *service) request(ctx context.Context, c *call) (any, error) {
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := readContent(response.Body, "response")
+	body = toUTF8(body, response.Header.Get("Content-Type"))
 	if response.StatusCode >= http.StatusBadRequest {
 		return nil, statusFailure(response, h.mask.Replace(string(body)))
 	}
@@ -158,32 +148,4 @@ func readContent(r io.Reader, what string) ([]byte, error) {
 		err = tooLargef("the %s is too large (limit %d bytes)", what, maxContent)
 	}
 	return content, err
-}
-
-func statusFailure(response *http.Response, body string) error {
-	f := &failure{kind: "HTTPClientError", message: "the server responded with " + response.Status}
-	if text := strings.TrimSpace(body[:min(len(body), 500)]); text != "" {
-		f.message += ": " + text
-	}
-	if response.StatusCode == http.StatusTooManyRequests || response.StatusCode >= http.StatusInternalServerError {
-		f.kind, f.retry = "HTTPServerError", true
-		if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 32); err == nil {
-			f.after = min(time.Duration(seconds)*time.Second, time.Hour)
-		}
-	}
-	return f
-}
-
-func describe(response *http.Response, body []byte) httpResponse {
-	r := httpResponse{Status: response.StatusCode, Headers: map[string]string{}, Body: string(body)}
-	for name, values := range response.Header {
-		r.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
-	}
-	switch kind, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")); {
-	case !utf8.Valid(body):
-		r.Body, r.Encoding = body, "base64"
-	case strings.HasSuffix(kind, "json") && json.Valid(body):
-		r.Body = json.RawMessage(body)
-	}
-	return r
 }
