@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	netmail "net/mail"
+	"net/textproto"
 	"strconv"
 	"strings"
 
@@ -20,8 +21,9 @@ const maxRecipients = 100
 
 // mailer is a connection to an SMTP server, with a fixed sender.
 type mailer struct {
-	from   *netmail.Address
-	client *mail.Client
+	from    *netmail.Address
+	host    string
+	options []mail.Option
 }
 
 func openMail(s settings) (map[string]function, error) {
@@ -34,11 +36,14 @@ func openMail(s settings) (map[string]function, error) {
 	}
 	dial, policy, port := s.dialer().DialContext, mail.TLSMandatory, "587"
 	options := []mail.Option{mail.WithTimeout(dialTimeout)}
+	auth := mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover)
 	switch cmp.Or(s.Variables["TLS"], "starttls") {
 	case "starttls":
 	case "implicit":
 		dial, port = (&tls.Dialer{NetDialer: s.dialer()}).DialContext, "465"
 		options = append(options, mail.WithSSL())
+		// With a custom dialer, the library assumes plaintext, and would never choose PLAIN or LOGIN.
+		auth = mail.WithOpportunisticSMTPAuth(mail.SMTPAuthSCRAMSHA256, mail.SMTPAuthSCRAMSHA1, mail.SMTPAuthNTLM, mail.SMTPAuthCramMD5, mail.SMTPAuthPlain, mail.SMTPAuthLogin)
 	case "none":
 		policy, port = mail.NoTLS, "25"
 	default:
@@ -50,13 +55,12 @@ func openMail(s settings) (map[string]function, error) {
 	}
 	options = append(options, mail.WithDialContextFunc(dial), mail.WithTLSPolicy(policy), mail.WithPort(int(number)))
 	if name := s.Variables["USERNAME"]; name != "" {
-		options = append(options, mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover), mail.WithUsername(name), mail.WithPassword(s.Variables["PASSWORD"]))
+		options = append(options, auth, mail.WithUsername(name), mail.WithPassword(s.Variables["PASSWORD"]))
 	}
-	client, err := mail.NewClient(s.Variables["HOST"], options...)
-	if err != nil {
+	if _, err := mail.NewClient(s.Variables["HOST"], options...); err != nil {
 		return nil, err
 	}
-	return map[string]function{"send": (&mailer{from, client}).send}, nil
+	return map[string]function{"send": (&mailer{from, s.Variables["HOST"], options}).send}, nil
 }
 
 // addresses is one email address, several separated by commas, or a list of them.
@@ -107,13 +111,29 @@ func (m *mailer) send(ctx context.Context, c *call) (any, error) {
 	message.SetMessageIDWithValue(c.id + m.from.Address[strings.LastIndexByte(m.from.Address, '@'):])
 	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
 	defer cancel()
-	err = m.client.DialAndSendWithContext(ctx, message)
-	if refused, ok := errors.AsType[*mail.SendError](err); ok {
-		return nil, &failure{kind: "MailError", message: err.Error(), retry: refused.ErrorCode() < 500}
-	} else if err != nil && !message.IsDelivered() { // an error while disconnecting must not cause a second email
+	client, err := mail.NewClient(m.host, m.options...) // a failed login can change a client's settings
+	if err != nil {
 		return nil, err
 	}
+	// An error after the delivery must not cause a second email.
+	if err := client.DialAndSendWithContext(ctx, message); err != nil && !message.IsDelivered() {
+		return nil, mailFailure(err)
+	}
 	return map[string]string{"message_id": message.GetMessageID()}, nil
+}
+
+// mailFailure classifies an error. A 5xx reply is permanent at every stage, including the login.
+func mailFailure(err error) error {
+	if refused, ok := errors.AsType[*mail.SendError](err); ok {
+		return &failure{kind: "MailError", message: err.Error(), retry: refused.ErrorCode() < 500}
+	}
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
+		return &failure{kind: "MailError", message: err.Error(), retry: reply.Code < 500}
+	}
+	if errors.Is(err, mail.ErrNoSupportedAuthDiscovered) {
+		return &failure{kind: "MailError", message: "cannot log in: the mail server offers no supported authentication mechanism; PLAIN and LOGIN require TLS"}
+	}
+	return err
 }
 
 func (m *mailer) compose(args mailArguments) (*mail.Msg, error) {
