@@ -8,15 +8,12 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/elasticcode/flow/internal/builtin/catalog"
 )
-
-const maxRows = 10_000
 
 // database is a PostgreSQL connection. Each call opens its own session, so that a statement such as
 // SET cannot affect later calls.
@@ -68,20 +65,39 @@ func unsetPostgresDefaults() {
 	}
 }
 
+// rowReader returns the rows of a running statement as JSON.
+type rowReader func() (json.RawMessage, error)
+
 func (d *database) query(ctx context.Context, c *call) (any, error) {
-	return d.run(ctx, c, true, d.rows)
+	return d.run(ctx, c, true, func(_ *pgconn.ResultReader, rows rowReader) (any, error) { return rows() })
 }
 
 func (d *database) execute(ctx context.Context, c *call) (any, error) {
-	return d.run(ctx, c, false, func(result *pgconn.ResultReader) (any, error) {
-		tag, err := result.Close()
-		return map[string]int64{"rows_affected": tag.RowsAffected()}, err
+	return d.run(ctx, c, false, func(reader *pgconn.ResultReader, rows rowReader) (any, error) {
+		var result struct {
+			Affected int64           `json:"rows_affected"`
+			Rows     json.RawMessage `json:"rows,omitempty"`
+			Omitted  string          `json:"rows_omitted,omitempty"`
+		}
+		if len(reader.FieldDescriptions()) > 0 {
+			var err error
+			if result.Rows, err = rows(); err != nil {
+				result.Omitted = err.Error() // if the statement itself failed, Close reports that
+			}
+		}
+		tag, err := reader.Close()
+		if err != nil {
+			return nil, err
+		}
+		result.Affected = tag.RowsAffected()
+		text, err := encode(result) // before the commit, because it can fail
+		return json.RawMessage(text), err
 	})
 }
 
 // run runs the call's statement. The extended protocol accepts only one statement, so a query cannot
 // end its read-only transaction and then write.
-func (d *database) run(ctx context.Context, c *call, readOnly bool, read func(*pgconn.ResultReader) (any, error)) (result any, err error) {
+func (d *database) run(ctx context.Context, c *call, readOnly bool, read func(*pgconn.ResultReader, rowReader) (any, error)) (result any, err error) {
 	var args struct {
 		SQL    string
 		Params []json.RawMessage
@@ -92,11 +108,11 @@ func (d *database) run(ctx context.Context, c *call, readOnly bool, read func(*p
 	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
 	defer cancel()
 	defer func() { err = sqlFailure(err) }()
-	conn, err := pgconn.ConnectConfig(ctx, d.config)
+	conn, err := d.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = conn.Close(ctx) }() // which also ends a read-only transaction
+	defer func() { _ = conn.Close(ctx) }() // which rolls back an open transaction
 	if readOnly {
 		if err := conn.Exec(ctx, "begin read only").Close(); err != nil {
 			return nil, err
@@ -109,87 +125,51 @@ func (d *database) run(ctx context.Context, c *call, readOnly bool, read func(*p
 	if len(args.Params) != len(statement.ParamOIDs) {
 		return nil, invalidf("the statement has %d parameters, but params has %d values", len(statement.ParamOIDs), len(args.Params))
 	}
+	types, err := describeTypes(ctx, conn, d.types, statement)
+	if err != nil {
+		return nil, err
+	}
 	values := make([][]byte, len(args.Params))
 	for i, p := range args.Params {
-		values[i] = parameter(p, statement.ParamOIDs[i])
+		values[i] = types.parameter(p, statement.ParamOIDs[i])
 	}
-	return read(conn.ExecParams(ctx, args.SQL, values, statement.ParamOIDs, nil, nil))
+	// PostgreSQL commits when it receives Sync, so that message is sent only after the result has arrived.
+	// If this process is killed earlier, the statement is rolled back. Unlike BEGIN, this still allows
+	// VACUUM and procedures that commit.
+	pipeline := conn.StartPipeline(ctx)
+	pipeline.SendQueryParams(args.SQL, values, statement.ParamOIDs, nil, nil)
+	pipeline.SendFlushRequest()
+	if err := pipeline.Flush(); err != nil {
+		return nil, err
+	}
+	started, err := pipeline.GetResults()
+	if err != nil {
+		return nil, err
+	}
+	reader, ok := started.(*pgconn.ResultReader)
+	if !ok {
+		return nil, invalidf("the argument sql contains no statement")
+	}
+	if result, err = read(reader, func() (json.RawMessage, error) { return types.rows(reader) }); err != nil {
+		return nil, err
+	}
+	if err := pipeline.Sync(); err != nil {
+		return nil, err
+	}
+	return result, pipeline.Close()
 }
 
-// parameter converts a JSON value to PostgreSQL's text form for a type. It returns nil for NULL.
-func parameter(value json.RawMessage, oid uint32) []byte {
-	var list []json.RawMessage
-	switch {
-	case string(value) == "null":
-		return nil
-	case oid == pgtype.JSONOID || oid == pgtype.JSONBOID:
-		return value
-	case oid != pgtype.TextOID && json.Unmarshal(value, &list) == nil:
-		elements := make([]string, len(list))
-		for i, element := range list {
-			if text, _ := plainText(element); string(element) == "null" {
-				elements[i] = "NULL"
-			} else {
-				elements[i] = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
-			}
-		}
-		return []byte("{" + strings.Join(elements, ",") + "}")
+// connect opens a session whose statement stops, and releases its locks, if this process is killed.
+func (d *database) connect(ctx context.Context) (*pgconn.PgConn, error) {
+	conn, err := pgconn.ConnectConfig(ctx, d.config)
+	if err != nil {
+		return nil, err
 	}
-	text, _ := plainText(value)
-	return append([]byte{}, text...)
-}
-
-// rows returns a result's rows as a list of objects.
-func (d *database) rows(result *pgconn.ResultReader) (any, error) {
-	rows, size := []map[string]any{}, 0
-	for result.NextRow() {
-		row := map[string]any{}
-		for i, column := range result.FieldDescriptions() {
-			if _, twice := row[column.Name]; twice {
-				return nil, invalidf("the result has two columns named %s; rename one with AS", column.Name)
-			}
-			row[column.Name] = d.column(result.Values()[i], column.DataTypeOID)
-			size += len(column.Name) + len(result.Values()[i])
-		}
-		if rows = append(rows, row); len(rows) > maxRows || size > maxContent {
-			return nil, tooLargef("the result is too large (limit %d rows or %d bytes); add LIMIT, or select fewer columns", maxRows, maxContent)
-		}
+	// Servers before version 14 reject the setting. They finish the statement, and then roll it back.
+	if err := conn.Exec(ctx, "set client_connection_check_interval = 1000").Close(); err != nil && conn.IsClosed() {
+		return nil, err
 	}
-	_, err := result.Close()
-	return rows, err
-}
-
-// column converts a value from PostgreSQL's text form. A type without a JSON equivalent stays text.
-func (d *database) column(text []byte, oid uint32) any {
-	if text == nil {
-		return nil
-	}
-	switch oid {
-	case pgtype.BoolOID:
-		return string(text) == "t"
-	case pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID, pgtype.Float4OID, pgtype.Float8OID, pgtype.NumericOID, pgtype.JSONOID, pgtype.JSONBOID:
-		if json.Valid(text) { // NaN is not
-			return json.RawMessage(slices.Clone(text))
-		}
-	case pgtype.TimestamptzOID:
-		var at time.Time
-		if d.types.Scan(oid, pgtype.TextFormatCode, text, &at) == nil {
-			return at.UTC().Format(time.RFC3339Nano)
-		}
-	}
-	if t, ok := d.types.TypeForOID(oid); ok {
-		var elements []*string
-		if array, ok := t.Codec.(*pgtype.ArrayCodec); ok && d.types.Scan(pgtype.TextArrayOID, pgtype.TextFormatCode, text, &elements) == nil {
-			list := make([]any, len(elements))
-			for i, element := range elements {
-				if element != nil {
-					list[i] = d.column(append([]byte{}, *element...), array.ElementType.OID)
-				}
-			}
-			return list
-		}
-	}
-	return string(text)
+	return conn, nil
 }
 
 // sqlFailure classifies an error of the server. Lost connections, deadlocks, exhausted resources and
