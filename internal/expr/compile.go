@@ -50,6 +50,8 @@ type compiled struct {
 	ast     *cel.Ast
 	uses    []tree.Use
 	program func() (cel.Program, error)
+	// withDecimals is the program for variables that contain a decimal. It is slower.
+	withDecimals func() (cel.Program, error)
 }
 
 // position is a line and a column in a text, from 1.
@@ -145,10 +147,27 @@ func compileIn(env *cel.Env, text string) (*compiled, *tree.ExpressionError) {
 		first := issues.Errors()[0]
 		return nil, positionOf(first.Location).errorf("%s", typeReason(first.Message))
 	}
-	program := sync.OnceValues(func() (cel.Program, error) {
-		return env.Program(checked, cel.CostLimit(MaxCost), cel.MemoryLimit(maxElements), memoryTracking(), cel.InterruptCheckFrequency(100))
+	plan := func(checked *cel.Ast) (cel.Program, error) {
+		return env.Program(checked, cel.CostLimit(MaxCost), freeRounding(), cel.MemoryLimit(maxElements), memoryTracking(), cel.InterruptCheckFrequency(100))
+	}
+	c := &compiled{ast: checked, uses: r.uses}
+	c.program = sync.OnceValues(func() (cel.Program, error) { return plan(checked) })
+	c.withDecimals = sync.OnceValues(func() (cel.Program, error) {
+		copied, issues := env.Parse(text)
+		if issues.Err() != nil {
+			return nil, issues.Err()
+		}
+		rewriteMacros(copied.NativeRep())
+		if copied, issues = env.Check(copied); issues.Err() != nil {
+			return nil, issues.Err()
+		}
+		roundOperands(copied.NativeRep())
+		return plan(copied)
 	})
-	return &compiled{checked, r.uses, program}, nil
+	if decodesJSON(checked.NativeRep()) {
+		c.program = c.withDecimals
+	}
+	return c, nil
 }
 
 // syntaxReason rewords a parser's message, which can list every token of the grammar.

@@ -33,6 +33,7 @@ type evaluation struct {
 	*Engine
 	ctx       context.Context
 	variables map[string]any
+	decimals  bool // a variable contains a decimal
 	cost      uint64
 	out       encoder
 }
@@ -77,6 +78,7 @@ func (r *evaluation) bind(variables map[string]json.RawMessage, run string) erro
 		if err != nil {
 			return fmt.Errorf("cannot read %s: %w", name, err)
 		}
+		r.decimals = r.decimals || containsDecimal(value)
 		if step, ok := strings.CutPrefix(name, tree.VarSteps); ok {
 			steps[types.String(step)] = value
 		} else {
@@ -149,7 +151,11 @@ func (r *evaluation) eval(text string) (ref.Val, *tree.ExpressionError) {
 	if invalid != nil {
 		return nil, invalid
 	}
-	program, err := c.program()
+	plan := c.program
+	if r.decimals {
+		plan = c.withDecimals
+	}
+	program, err := plan()
 	if err != nil {
 		return nil, unplaced(err)
 	}

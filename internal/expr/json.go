@@ -61,8 +61,7 @@ func number(text string) ref.Val {
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 		return types.Uint(n)
 	}
-	f, _ := strconv.ParseFloat(text, 64) // out of range, it is infinite, and cannot be encoded again
-	return types.Double(f)
+	return doubleOrDecimal(text)
 }
 
 // encoder writes CEL values as JSON. It stops at MaxResult bytes, because a small value can contain
@@ -77,6 +76,8 @@ func (w *encoder) value(value ref.Val) error {
 		fmt.Fprint(w, v.Value())
 	case types.Double:
 		return w.double(float64(v))
+	case decimal:
+		w.WriteString(v.text)
 	case types.String:
 		w.string(string(v))
 	case types.Bytes:

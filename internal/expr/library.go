@@ -24,6 +24,7 @@ func newEnv() (*cel.Env, error) {
 		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, text)),
 		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.OptionalTypes(),
 		cel.Function(sortedFunction, cel.Overload("sorted_range", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(sorted))),
+		roundingFunction(roundFunction, round), roundingFunction(roundAllFunction, roundAll), roundingFunction(roundListFunction, roundList),
 		ext.Strings(), ext.Math(), ext.Lists(), ext.Sets(), ext.Bindings(), ext.TwoVarComprehensions(),
 		ext.Encoders(ext.EncodersVersion(0)), // only base64, because its JSON functions exceed any cost limit
 		cel.Function("json.encode", cel.Overload("encode_json", []*cel.Type{cel.DynType}, text, cel.UnaryBinding(encodeJSON))),
