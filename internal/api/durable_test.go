@@ -134,8 +134,8 @@ func TestOlderNetworksRejectDelaysKeysAndActors(t *testing.T) {
 	s.RaiseLevelTo(messages.LevelDurable - 1)
 	s.FeatureLevel = messages.LevelDurable - 1
 	s.Quickstart(0)
-	s.expect("Tasks/Submit", `{"socket": "sample.hold", "delay": 1}`, 503, "feature level")
-	s.expect("Objects/Create", `{"object": {"name": "k", "kind": "KIND_SOCKET", "socket": {"processor": "proc1", "queue": "q", "task": "emit_one", "per": "one"}}}`, 503, "feature level")
+	s.expect("Tasks/Submit", `{"socket": "sample.hold", "delay": 1}`, 409, "feature level")
+	s.expect("Objects/Create", `{"object": {"name": "k", "kind": "KIND_SOCKET", "socket": {"processor": "proc1", "queue": "q", "task": "emit_one", "per": "one"}}}`, 409, "feature level")
 	s.Functions[0].Kind = messages.FunctionKind_FUNCTION_DURABLE
 	s.expect("Objects/Control", `{"processor": "proc1", "action": "restart"}`, 400, "feature level")
 }

@@ -72,7 +72,7 @@ func (c *change) knowsAccess(op, name string) *messages.Error {
 	if level >= messages.LevelAccess {
 		return nil
 	}
-	return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but user accounts need level %d", level, messages.LevelAccess).
+	return messages.Errorf(LowLevelKind(level), op, name, "upgrade required: the network is at feature level %d, but user accounts need level %d", level, messages.LevelAccess).
 		WithHint("install a newer version of Flow on all nodes, then run `flowcli upgrade finish`")
 }
 

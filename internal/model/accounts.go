@@ -20,7 +20,7 @@ var accountFields = []string{"processor.privileges", secretFilesField, repositor
 // KnowsAccounts returns an error below LevelAccounts, where older nodes would ignore the change.
 func KnowsAccounts(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelAccounts {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelAccounts).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelAccounts).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

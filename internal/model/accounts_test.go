@@ -31,7 +31,7 @@ func TestTheListOfRepositoriesWaitsForItsLevel(t *testing.T) {
 	list := &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: "net", Fields: []string{repositoriesField},
 		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Repositories: []*messages.Repository{{Pattern: "https://host/*", Secret: "git"}}}}}}
 	w := closedWith(t, messages.LevelAccounts-1)
-	w.refused(list, messages.Unavailable, "level")
+	w.refused(list, messages.Conflict, "level")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelAccounts})
 	w.refused(list, messages.NotFound, "git")
 	w.do(&messages.Create{Object: &messages.Object{Id: id("git"), Name: "git", Kind: messages.Kind_KIND_SECRET, Spec: &messages.Object_Secret{Secret: &messages.Secret{Sealed: []byte("x")}}}})

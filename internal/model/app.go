@@ -34,7 +34,7 @@ func UsesApps(p *messages.Processor) bool {
 // KnowsApps returns an error below LevelApps, where older nodes would ignore apps and variables.
 func KnowsApps(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelApps {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but apps, --env and --build-secret need level %d", level, messages.LevelApps).
+		return messages.Errorf(LowLevelKind(level), op, subject, "the network is at feature level %d, but apps, --env and --build-secret need level %d", level, messages.LevelApps).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

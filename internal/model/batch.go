@@ -31,7 +31,7 @@ func (c *change) nextPlace() uint32 {
 func (c *change) applyTogether(m *messages.ApplyChanges) *messages.Error {
 	const op = "apply changes"
 	if FeatureLevel(c) < messages.LevelCompose {
-		return messages.Errorf(messages.Unavailable, op, "", "a node runs an older version that cannot apply several changes atomically").
+		return messages.Errorf(LowLevelKind(FeatureLevel(c)), op, "", "a node runs an older version that cannot apply several changes atomically").
 			WithHint("upgrade all nodes to this version, or apply the changes one at a time")
 	}
 	over := kv.NewOverlay(c.Tx)

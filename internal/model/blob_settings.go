@@ -16,7 +16,7 @@ func UsesBlobSettings(o *messages.Object) bool {
 // KnowsBlobSettings returns an error below LevelBlobs.
 func KnowsBlobSettings(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelBlobs {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --keep-bytes and --with-blobs need level %d", level, messages.LevelBlobs).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but --keep-bytes and --with-blobs need level %d", level, messages.LevelBlobs).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -20,8 +20,8 @@ func TestKeepBytesAndWithBlobs(t *testing.T) {
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelBlobs - 1})
 	w.do(sinkOf("files", "file:///results"))
 	w.do(sinkOf("cache", "redis://cache"))
-	w.refused(keep(1000), messages.Unavailable, "feature level")
-	w.refused(copyBlobs("files"), messages.Unavailable, "feature level")
+	w.refused(keep(1000), messages.Conflict, "feature level")
+	w.refused(copyBlobs("files"), messages.Conflict, "feature level")
 
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelBlobs})
 	w.refused(keep(-1), messages.Invalid, "keep_bytes")

@@ -32,7 +32,7 @@ func SetsBlobStore(fields []string) bool {
 func CheckBlobStore(view kv.View, op, name string, n *messages.Network) *messages.Error {
 	switch level := FeatureLevel(view); {
 	case level < messages.LevelBlobs:
-		return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelBlobs).
+		return messages.Errorf(LowLevelKind(level), op, name, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelBlobs).
 			WithHint("upgrade every node, and this feature becomes available one day later; see flowcli upgrade check")
 	case n.BlobStore == "" && n.BlobSecret != "":
 		return messages.Errorf(messages.Invalid, op, name, "a secret with S3 credentials is set, but the blob store has no S3 address; set the address, or clear the secret")

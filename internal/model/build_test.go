@@ -14,7 +14,7 @@ func TestBuildCommandIsCodeAndNeedsItsFeatureLevel(t *testing.T) {
 	w.do(processor("p", 4, "f"))
 	update := &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{"processor.build"},
 		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Build: "npm run build"}}}}
-	w.refused(update, messages.Unavailable, "upgrade all nodes to use --build")
+	w.refused(update, messages.Conflict, "upgrade all nodes to use --build")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelBuild})
 	before := w.get(messages.Kind_KIND_PROCESSOR, "p").GetProcessor()
 	w.do(update)

@@ -20,7 +20,7 @@ const (
 // KnowsDemand returns an error while the network can have nodes that would ignore -w auto and quotas.
 func KnowsDemand(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelDemand {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but autoscaling (-w auto) and quotas need level %d", level, messages.LevelDemand).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but autoscaling (-w auto) and quotas need level %d", level, messages.LevelDemand).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

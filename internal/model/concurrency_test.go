@@ -82,7 +82,7 @@ func TestAutoAndQuotasNeedTheirFeatureLevel(t *testing.T) {
 	m.Functions[0].Settings = []*messages.Setting{{Name: "per", Value: "message"}}
 	w.do(m)
 	w.wantConcurrency("p", "1", 1)
-	w.refused(processorUpdate("p", &messages.Processor{Auto: true}, autoField), messages.Unavailable, "need level")
-	w.refused(newQuota("q", &messages.Quota{Processors: []string{"*"}, Cpus: 1}), messages.Unavailable, "need level")
-	w.refused(&messages.SetTargets{}, messages.Unavailable, "need level")
+	w.refused(processorUpdate("p", &messages.Processor{Auto: true}, autoField), messages.Conflict, "need level")
+	w.refused(newQuota("q", &messages.Quota{Processors: []string{"*"}, Cpus: 1}), messages.Conflict, "need level")
+	w.refused(&messages.SetTargets{}, messages.Conflict, "need level")
 }

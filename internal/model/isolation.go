@@ -28,7 +28,7 @@ func takesApart(node *messages.Object) bool {
 // KnowsApart returns an error while some nodes may not support isolation.
 func KnowsApart(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelApart {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but isolation needs level %d", level, messages.LevelApart).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but isolation needs level %d", level, messages.LevelApart).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -64,5 +64,5 @@ func TestIsolationNeedsItsLevel(t *testing.T) {
 		t.Errorf("deployed: %q", got)
 	}
 	w.refused(&messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{"processor.apart"},
-		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{}}}}, messages.Unavailable, "isolation needs level")
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{}}}}, messages.Conflict, "isolation needs level")
 }

@@ -15,7 +15,7 @@ const JoinTokenPurpose = "join token"
 // KnowsRoles returns an error while some servers may not support worker nodes.
 func KnowsRoles(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelRoles {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but worker nodes need level %d", level, messages.LevelRoles).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but worker nodes need level %d", level, messages.LevelRoles).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

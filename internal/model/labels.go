@@ -13,7 +13,7 @@ import (
 // KnowsLabels returns an error while some nodes may not support labels.
 func KnowsLabels(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelLabels {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but labels need level %d", level, messages.LevelLabels).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but labels need level %d", level, messages.LevelLabels).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -57,7 +57,7 @@ func TestProcessorsRunWhereTheirLabelsAre(t *testing.T) {
 	early = processor("p", 1, "f")
 	early.Object.GetProcessor().Secrets = []string{"KEY=none"}
 	secret.do(early) // older nodes must store the same records
-	secret.refused(&messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Object: early.Object, Fields: []string{secretsOfCode}}, messages.Unavailable, "level")
+	secret.refused(&messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Object: early.Object, Fields: []string{secretsOfCode}}, messages.Conflict, "level")
 
 	bad := func(label, word string) {
 		t.Helper()

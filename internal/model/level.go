@@ -14,6 +14,16 @@ import (
 // FeatureLevel is what the nodes of the network may make use of.
 func FeatureLevel(view kv.View) uint32 { return network(view).GetNetwork().GetFeatureLevel() }
 
+// LowLevelKind returns the kind of error for a request that needs a higher feature level. Only an
+// operator can raise the level, so clients must not retry. Level 0 is the exception, because a new
+// network has it until it has finished starting.
+func LowLevelKind(level uint32) messages.KindError {
+	if level == 0 {
+		return messages.Unavailable
+	}
+	return messages.Conflict
+}
+
 // NextFeatureLevel gives the level that the network can be raised to, now that all
 // its nodes support it: those that are down too, for they are to come back.
 func NextFeatureLevel(view kv.View) (level uint32, raise bool) {

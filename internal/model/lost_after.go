@@ -10,7 +10,7 @@ import (
 // KnowsLostAfter returns an error while the network can have nodes that would ignore lost_after.
 func KnowsLostAfter(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelExpiry {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --lost-after needs level %d", level, messages.LevelExpiry).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but --lost-after needs level %d", level, messages.LevelExpiry).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

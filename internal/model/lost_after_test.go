@@ -16,7 +16,7 @@ func TestLostAfterNeedsItsFeatureLevelAndHasLimits(t *testing.T) {
 		return &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{"processor.lost_after"},
 			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{LostAfter: ms}}}}
 	}
-	w.refused(update(60_000), messages.Unavailable, "--lost-after needs level")
+	w.refused(update(60_000), messages.Conflict, "--lost-after needs level")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelExpiry})
 	for _, ms := range []int64{-1, 9_999, 3_600_001} {
 		w.refused(update(ms), messages.Invalid, "must be from 10s to 1h")

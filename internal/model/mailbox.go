@@ -19,7 +19,7 @@ const expireField = "socket.expire"
 // keyed mailboxes, actors, durable functions or generators.
 func KnowsDurable(level uint32, op, subject, feature string) *messages.Error {
 	if level < messages.LevelDurable {
-		return messages.Errorf(messages.Unavailable, op, subject, "the network is at feature level %d, but %s need level %d", level, feature, messages.LevelDurable).
+		return messages.Errorf(LowLevelKind(level), op, subject, "the network is at feature level %d, but %s need level %d", level, feature, messages.LevelDurable).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -91,8 +91,8 @@ func TestConflictingKeySettingsAreRejected(t *testing.T) {
 
 func TestKindsAndKeysAreIgnoredBelowTheirLevel(t *testing.T) {
 	w := shop(t, messages.LevelDurable-1)
-	w.refused(settings("export", &messages.Socket{Per: "tenant"}), messages.Unavailable, "feature level")
-	w.refused(plug("items", "export ITEM fulfil"), messages.Unavailable, "feature level")
+	w.refused(settings("export", &messages.Socket{Per: "tenant"}), messages.Conflict, "feature level")
+	w.refused(plug("items", "export ITEM fulfil"), messages.Conflict, "feature level")
 	keyed := socket("keyed", "q", "p", "export")
 	keyed.Object.GetSocket().Per = "tenant"
 	w.do(keyed)

@@ -16,7 +16,7 @@ func (c *change) checkLeaving(op string, o *messages.Object, fields []string) *m
 		return nil
 	}
 	if !hasSchedulers(c) {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but changing a node's requested status needs level %d; upgrade all nodes, then run `flowcli upgrade finish`", FeatureLevel(c), messages.LevelSchedulers)
+		return messages.Errorf(LowLevelKind(FeatureLevel(c)), op, o.Name, "upgrade required: the network is at feature level %d, but changing a node's requested status needs level %d; upgrade all nodes, then run `flowcli upgrade finish`", FeatureLevel(c), messages.LevelSchedulers)
 	}
 	if o.RequestedStatus != Up && (o.RequestedStatus != Down || o.Enabled) {
 		return messages.Errorf(messages.Invalid, op, o.Name, "invalid requested status %q", o.RequestedStatus).WithHint("the status must be %s or, for a disabled node, %s", Up, Down)

@@ -46,7 +46,7 @@ func (c *change) checkOIDC(op string, o *messages.Object, m *messages.Update) *m
 		return nil
 	}
 	if level := FeatureLevel(c); level < messages.LevelOIDC {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but OpenID Connect needs level %d", level, messages.LevelOIDC).
+		return messages.Errorf(LowLevelKind(level), op, o.Name, "upgrade required: the network is at feature level %d, but OpenID Connect needs level %d", level, messages.LevelOIDC).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	s := o.GetNetwork().GetOidc()

@@ -12,7 +12,7 @@ import (
 // KnowsZones returns an error while the network can have nodes that do not support a flag of LevelZones.
 func KnowsZones(view kv.View, op, subject, flag string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelZones {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but %s needs level %d", level, flag, messages.LevelZones).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but %s needs level %d", level, flag, messages.LevelZones).
 			WithHint("upgrade all nodes, then run `flowcli upgrade finish`; `flowcli upgrade check` lists the nodes that need an upgrade")
 	}
 	return nil

@@ -30,7 +30,7 @@ func serverIn(name, zone string) *messages.NodeUp {
 
 func TestZonesAndAddedPartitionsNeedTheirFeatureLevel(t *testing.T) {
 	w := atLevel(t, messages.LevelZones-1)
-	w.refused(requestPartitions(3), messages.Unavailable, "--partitions needs level")
+	w.refused(requestPartitions(3), messages.Conflict, "--partitions needs level")
 	if zone := w.do(serverIn("a", "x")).Object.GetNode().Zone; zone != "" {
 		t.Errorf("zone %q is stored, but older replicas would not store it", zone)
 	}

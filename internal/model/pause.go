@@ -32,7 +32,7 @@ func (c *change) checkNetwork(op string, o *messages.Object, m *messages.Update)
 	}
 	later := slices.Contains(m.Fields, "network.paused") || slices.Contains(m.Fields, "network.backup_at")
 	if level := FeatureLevel(c); later && level < messages.LevelPause {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelPause).
+		return messages.Errorf(LowLevelKind(level), op, o.Name, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelPause).
 			WithHint("upgrade all nodes to this version; flowcli network shows which are older")
 	}
 	return within(op, o.Name, append(amountsKept(o.GetNetwork()), amount{"backup_at", o.GetNetwork().GetBackupAt(), 1 << 53}))

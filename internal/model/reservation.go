@@ -14,7 +14,7 @@ import (
 // KnowsForcedMin returns an error while some nodes may not support --force-min.
 func KnowsForcedMin(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelForcedMin {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade all nodes to use --force-min (the network is at feature level %d, and needs level %d)", level, messages.LevelForcedMin).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade all nodes to use --force-min (the network is at feature level %d, and needs level %d)", level, messages.LevelForcedMin).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -32,7 +32,7 @@ func TestMinTakesAllCPUsOnlyIfForced(t *testing.T) {
 			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Concurrency: slots, MinSlots: slots, ForceMin: true}}}}
 	}
 	const force = "processor.force_min"
-	w.refused(keep(8, force), messages.Unavailable, "needs level")
+	w.refused(keep(8, force), messages.Conflict, "needs level")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelForcedMin})
 	w.refused(keep(8), messages.Exhausted, "only 6 are available")
 	w.refused(keep(9, force), messages.Exhausted, "only 8 are available")

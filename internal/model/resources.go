@@ -12,7 +12,7 @@ import (
 // KnowsResources returns an error while the network can have nodes that would ignore resources.
 func KnowsResources(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelResources {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but --resource needs level %d", level, messages.LevelResources).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but --resource needs level %d", level, messages.LevelResources).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -20,7 +20,7 @@ func TestProcessorsArePlacedByResources(t *testing.T) {
 		return &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Fields: []string{"processor.resources"},
 			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Resources: map[string]float64{name: amount}}}}}
 	}
-	w.refused(request("gpu", 1), messages.Unavailable, "--resource needs level")
+	w.refused(request("gpu", 1), messages.Conflict, "--resource needs level")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelResources})
 	w.do(&messages.NodeUp{Node: node})
 

@@ -29,7 +29,7 @@ func codeOf(p *messages.Processor) *messages.Code {
 // KnowsBuild returns an error while the network can have nodes that would ignore a build command.
 func KnowsBuild(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelBuild {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade all nodes to use --build (the network is at feature level %d, and needs level %d)", level, messages.LevelBuild).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade all nodes to use --build (the network is at feature level %d, and needs level %d)", level, messages.LevelBuild).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

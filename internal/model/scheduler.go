@@ -23,7 +23,7 @@ func KnowsSchedulers(view kv.View, op, subject string) *messages.Error {
 	if hasSchedulers(view) {
 		return nil
 	}
-	return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but schedulers and preferred nodes need level %d", FeatureLevel(view), messages.LevelSchedulers).
+	return messages.Errorf(LowLevelKind(FeatureLevel(view)), op, subject, "upgrade required: the network is at feature level %d, but schedulers and preferred nodes need level %d", FeatureLevel(view), messages.LevelSchedulers).
 		WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 }
 

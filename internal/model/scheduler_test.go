@@ -101,8 +101,8 @@ func TestAProcessorHasAStrategyOfItsOwn(t *testing.T) {
 
 func TestSchedulersAndMemoryWaitForTheirLevel(t *testing.T) {
 	w := twoNodes(t, messages.LevelSchedulers-1)
-	w.refused(newScheduler("gpu"), messages.Unavailable, "level")
-	w.refused(giveNode("b", DefaultScheduler), messages.Unavailable, "level")
+	w.refused(newScheduler("gpu"), messages.Conflict, "level")
+	w.refused(giveNode("b", DefaultScheduler), messages.Conflict, "level")
 	w.set("p", &messages.Processor{Memory: 8 << 30}, "processor.memory")
 	w.stands("p@a=2 p@b=2", "", "")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelSchedulers})

@@ -41,7 +41,7 @@ func (c *change) checkSecret(op string, o *messages.Object) *messages.Error {
 // KnowsSecrets returns an error below LevelSecrets, where older nodes would ignore the change.
 func KnowsSecrets(view kv.View, op, name string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelSecrets {
-		return messages.Errorf(messages.Unavailable, op, name, "upgrade required: the network is at feature level %d, but secrets need level %d", level, messages.LevelSecrets).
+		return messages.Errorf(LowLevelKind(level), op, name, "upgrade required: the network is at feature level %d, but secrets need level %d", level, messages.LevelSecrets).
 			WithHint("upgrade the nodes that flowcli upgrade check lists, then run flowcli upgrade finish or wait one day")
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 // and on GODEBUG.
 func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	if level := FeatureLevel(c); level < messages.LevelSinks {
-		return messages.Errorf(messages.Unavailable, op, o.Name, "upgrade all nodes to use sinks (the network is at feature level %d, and needs level %d)", level, messages.LevelSinks).
+		return messages.Errorf(LowLevelKind(level), op, o.Name, "upgrade all nodes to use sinks (the network is at feature level %d, and needs level %d)", level, messages.LevelSinks).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	s := o.GetSink()

@@ -17,7 +17,7 @@ const maxCommitPage = 1 << 20
 // KnowsStoredRepositories returns an error while some nodes may not support stored repositories.
 func KnowsStoredRepositories(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelStoredRepositories {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but storing code needs level %d", level, messages.LevelStoredRepositories).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but storing code needs level %d", level, messages.LevelStoredRepositories).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

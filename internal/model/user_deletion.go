@@ -34,7 +34,7 @@ func LosesAccess(view kv.View, user *messages.Object) bool {
 // KnowsUserDeletion rejects a new owner while nodes of an earlier release would ignore it.
 func KnowsUserDeletion(view kv.View, op, subject string) *messages.Error {
 	if level := FeatureLevel(view); level < messages.LevelUserDeletion {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: transferring objects to a new owner needs feature level %d, but the network is at level %d", messages.LevelUserDeletion, level).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: transferring objects to a new owner needs feature level %d, but the network is at level %d", messages.LevelUserDeletion, level).
 			WithHint("flowcli upgrade check lists the older nodes")
 	}
 	return nil

@@ -27,7 +27,7 @@ func CheckPlaces(view kv.View, m *messages.PlaceSockets) *messages.Error {
 	case len(m.Places) > maxPlaces:
 		return messages.Errorf(messages.Invalid, op, subject, "too many diagram positions to save in one request: %d (limit %d)", len(m.Places), maxPlaces)
 	case level < messages.LevelViews:
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but saving a diagram layout needs level %d", level, messages.LevelViews).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but saving a diagram layout needs level %d", level, messages.LevelViews).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

@@ -16,7 +16,7 @@ func UsesWebhooks(o *messages.Object) bool {
 // KnowsWebhooks returns an error below LevelWebhooks.
 func KnowsWebhooks(level uint32, op, subject string) *messages.Error {
 	if level < messages.LevelWebhooks {
-		return messages.Errorf(messages.Unavailable, op, subject, "upgrade required: the network is at feature level %d, but webhooks, HTTP sinks, socket sinks and --state need level %d", level, messages.LevelWebhooks).
+		return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but webhooks, HTTP sinks, socket sinks and --state need level %d", level, messages.LevelWebhooks).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 	}
 	return nil

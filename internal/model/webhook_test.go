@@ -32,7 +32,7 @@ func TestWebhookFieldsNeedTheirLevel(t *testing.T) {
 		t.Errorf("the sink stores %v, which older replicas drop", states)
 	}
 	update := &messages.Update{Kind: messages.Kind_KIND_SINK, Name: "alerts", Fields: []string{"sink.states"}, Object: create.Object}
-	w.refused(update, messages.Unavailable, "level 9")
+	w.refused(update, messages.Conflict, "level 9")
 	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelWebhooks})
 	w.do(update)
 	update.Object.GetSink().States = []string{"running"}

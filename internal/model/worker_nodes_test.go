@@ -29,7 +29,7 @@ func withPool(t *testing.T) *world {
 }
 
 func TestJoinTokensNeedTheirFeatureLevel(t *testing.T) {
-	atLevel(t, messages.LevelRoles-1).refused(joinToken("pool", ""), messages.Unavailable, "worker nodes need level")
+	atLevel(t, messages.LevelRoles-1).refused(joinToken("pool", ""), messages.Conflict, "worker nodes need level")
 }
 
 func TestWorkerNodeGetsNoReplica(t *testing.T) {

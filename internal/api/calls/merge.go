@@ -180,7 +180,7 @@ func (m *merge) ask(ctx context.Context, p *partitionCursor, rows, skip int, res
 	}
 	page := response.GetPage()
 	if page.GetSkipped() != int64(skip) {
-		return nil, messages.Errorf(messages.Unavailable, "list", "calls", "cannot jump to this page, because one of the nodes runs an older version").
+		return nil, messages.Errorf(messages.Conflict, "list", "calls", "cannot jump to this page, because one of the nodes runs an older version").
 			WithHint("use the page token from the previous page")
 	}
 	if !query.NoTotal {

@@ -96,7 +96,7 @@ func (s service) ListAudit(ctx context.Context, request *connect.Request[message
 	answer := &messages.ListAuditResponse{}
 	err = s.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		if level := model.FeatureLevel(view); level < messages.LevelAudit {
-			return messages.Errorf(messages.Unavailable, "list", "changes", "upgrade required: the network is at feature level %d, but the audit log requires level %d", level, messages.LevelAudit).
+			return messages.Errorf(model.LowLevelKind(level), "list", "changes", "upgrade required: the network is at feature level %d, but the audit log requires level %d", level, messages.LevelAudit).
 				WithHint("flowcli upgrade check")
 		}
 		found, next := model.Audit(view, m, behind, rows)

@@ -27,12 +27,11 @@ type Evaluator interface {
 
 var errNoExpressions = messages.Errorf(messages.Invalid, opWorkflow, "", "the workflow contains expressions, but this node was built without support for them")
 
-// compile numbers the parts of a tree, and checks its expressions. unknown is the kind of the error
-// if some nodes are too old for expressions.
-func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow, unknown messages.KindError) (err error) {
+// compile numbers the parts of a tree, and checks its expressions.
+func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow) (err error) {
 	start.Parts, start.OnError, err = root.Compile(func(key, text string) ([]tree.Use, error) {
 		if level := t.level.Load(); level < messages.LevelExpressions {
-			return nil, messages.Errorf(unknown, opWorkflow, root.Name, "upgrade required: the network is at feature level %d, but expressions need level %d", level, messages.LevelExpressions).
+			return nil, messages.Errorf(messages.Conflict, opWorkflow, root.Name, "upgrade required: the network is at feature level %d, but expressions need level %d", level, messages.LevelExpressions).
 				WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 		}
 		if t.Expressions == nil {

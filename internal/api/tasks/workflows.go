@@ -151,7 +151,7 @@ func (t *Service) startOf(ctx context.Context, document, input []byte, unknown m
 		return nil, err
 	}
 	start := &messages.StartWorkflow{Name: root.Name, Pinned: pinned}
-	if err := t.compile(root, start, unknown); err != nil {
+	if err := t.compile(root, start); err != nil {
 		return start, err
 	}
 	args := &messages.Arguments{Positional: [][]byte{document}}
@@ -270,6 +270,9 @@ func (t *Service) moment(ctx context.Context, unknown messages.KindError) (pinne
 	case err != nil:
 		return 0, rpc.Annotate(ctx, err, opWorkflow, "")
 	case level < messages.LevelWorkflows:
+		if unknown == messages.Unavailable { // the caller can retry
+			unknown = model.LowLevelKind(level)
+		}
 		return 0, messages.Errorf(unknown, opWorkflow, "", "upgrade required: the network is at feature level %d, but workflows need level %d", level, messages.LevelWorkflows).
 			WithHint("upgrade all nodes, then run `flowcli upgrade finish`; `flowcli upgrade check` lists the nodes that need an upgrade")
 	case level < messages.LevelPins:
