@@ -42,6 +42,8 @@ type cli struct {
 	others  []string // nodes to ask when none of those that were named answers any more
 	scheme  string   // of the nodes' addresses, as https://; empty: they have none
 
+	interrupted <-chan struct{} // closed when the user cancels the command
+
 	telling sync.Mutex // one note at a time goes to stderr
 }
 
@@ -57,6 +59,7 @@ const lookPatience = 2 * time.Second
 
 // connectToLook is connect for verbs that only look.
 func (c *cli) connectToLook() (*client.Client, error) {
+	c.awaitLocalNode()
 	if c.patience == 0 {
 		c.patience = lookPatience
 	}
@@ -77,6 +80,7 @@ func (c *cli) connect() (*client.Client, error) {
 	if c.network != nil {
 		return c.network, nil
 	}
+	c.awaitLocalNode()
 	addresses, err := c.whereToCall()
 	if err != nil {
 		return nil, err

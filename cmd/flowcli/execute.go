@@ -20,6 +20,10 @@ import (
 func run(ctx context.Context, args []string, w world) int {
 	began := time.Now()
 	c := newCLI(w)
+	c.interrupted = ctx.Done()
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		c.startupWait = 0 // completion must not block the shell
+	}
 	root := newRoot(c)
 	verb, err := execute(ctx, c, root, args)
 	c.logger().Debug("done", "took", time.Since(began))

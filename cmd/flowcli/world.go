@@ -28,6 +28,8 @@ type world struct {
 	told     time.Duration                     // how often people are told what a call that they wait for waits for
 	quotes   bool                              // whoever asks for completions quotes them for a shell
 
+	startupWait time.Duration // how long to wait for a local node that is starting
+
 	now     func() time.Time
 	openURL func(url string) error // in a browser
 	runNode func(ctx context.Context, flags []string) error
@@ -38,7 +40,7 @@ func newWorld() world {
 		called: strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe"),
 		in:     os.Stdin, out: sanitized(os.Stdout), err: sanitized(os.Stderr),
 		getenv: os.Getenv, user: systemUser, live: liveNodes, columns: terminalColumns, told: time.Second,
-		now: time.Now, openURL: openURL, runNode: runNode,
+		startupWait: startupLimit, now: time.Now, openURL: openURL, runNode: runNode,
 	}
 }
 
