@@ -28,13 +28,13 @@ const (
 
 // Header is the first line of a backup. It is plain JSON, readable with head -1.
 type Header struct {
-	Network string `json:"network"` // the network's ID
-	Name    string `json:"name"`    // the network's name
-	Node    string `json:"node"`    // the node that wrote the backup
-	Version string `json:"version"` // that node's version
-	Level   uint32 `json:"level"`   // the network's feature level
-	Began   int64  `json:"began"`   // Unix microseconds; the backup has everything acknowledged before then
-	Groups  int    `json:"groups"`  // the number of groups, which are numbered from 0
+	Network string `json:"network"`       // the network's ID
+	Name    string `json:"name"`          // the network's name
+	Node    string `json:"node"`          // the node that wrote the backup
+	Version string `json:"version"`       // that node's version
+	Level   uint32 `json:"feature_level"` // the network's feature level
+	Began   int64  `json:"began"`         // Unix microseconds; the backup has everything acknowledged before then
+	Groups  int    `json:"groups"`        // the number of groups, which are numbered from 0
 	// Former lists the IDs of the networks that this one was restored or recovered from, oldest
 	// first.
 	Former []string `json:"former,omitempty"`
@@ -51,11 +51,28 @@ type Header struct {
 // Time returns when the backup started.
 func (h Header) Time() time.Time { return time.UnixMicro(h.Began) }
 
+// headerLine is a Header as it is stored.
+type headerLine struct {
+	Header
+	// CappedLevel is the feature level, but at most maxCappedLevel. Releases up to 4327f9fa store the
+	// level only here, and refuse even to copy a backup in which it exceeds their own.
+	CappedLevel uint32 `json:"level"`
+}
+
+// maxCappedLevel is the feature level of the oldest release, d5855d8a. It must never rise.
+const maxCappedLevel = 8
+
 func (h Header) check() error {
-	switch {
-	case h.Network == "" || h.Groups < 1 || h.Groups > maxGroups || len(h.After) != 0 && len(h.After) != h.Groups || len(h.Whole) != 0 && len(h.Whole) != h.Groups:
+	if h.Network == "" || h.Groups < 1 || h.Groups > maxGroups || len(h.After) != 0 && len(h.After) != h.Groups || len(h.Whole) != 0 && len(h.Whole) != h.Groups {
 		return fmt.Errorf("the first line is not a valid backup header: %w", ErrDamaged)
-	case h.Level > messages.FeatureLevel:
+	}
+	return nil
+}
+
+// CheckLevel returns an error if this build cannot interpret the backup's states and log entries.
+// Code that only copies, lists or prunes backups must not call it.
+func (h Header) CheckLevel() error {
+	if h.Level > messages.FeatureLevel {
 		return messages.Errorf(messages.Denied, "read backup", "", "the backup is too new: it uses data format %d, but this program (version %s) reads only formats up to %d", h.Level, messages.Version, messages.FeatureLevel).
 			WithHint("use version %s, which wrote the backup, or a later one", h.Version)
 	}

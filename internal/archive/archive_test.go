@@ -102,14 +102,12 @@ func TestDamageIsFound(t *testing.T) {
 }
 
 func TestNonBackupIsRejected(t *testing.T) {
-	newer := strings.Replace(string(sample(t)), `"level":`, `"level":9`, 1)
 	for name, test := range map[string]struct{ file, want string }{
 		"nothing":             {"", "is not a backup"},
 		"a text":              {"hello\n", "is not a backup"},
 		"one long line":       {Magic + strings.Repeat("x", maxHeader), "header is not in a format"},
 		"a later format":      {"flowbak3 {}\n", "header is not in a format"},
 		"no groups":           {Magic + `{"network":"n"}` + "\n", "not a valid backup header"},
-		"a later network":     {newer, "use version dev"},
 		"a header and no end": {Magic, "header is not in a format"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -57,9 +57,12 @@ func readHeader(from *bufio.Reader) (h Header, line []byte, err error) {
 		}
 	}
 	decode := json.NewDecoder(bytes.NewReader(line[len(Magic):]))
-	if err := decode.Decode(&h); err != nil {
+	var stored headerLine
+	if err := decode.Decode(&stored); err != nil {
 		return h, nil, headerError(line)
 	}
+	h = stored.Header
+	h.Level = max(h.Level, stored.CappedLevel)
 	return h, line, h.check()
 }
 

@@ -23,7 +23,7 @@ type Writer struct {
 
 // NewWriter writes the header and returns a writer that buffers about 1 MiB.
 func NewWriter(to io.Writer, h Header) (*Writer, error) {
-	line, err := json.Marshal(h)
+	line, err := json.Marshal(headerLine{Header: h, CappedLevel: min(h.Level, maxCappedLevel)})
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,9 @@ func (b *workspace) applyLog(log io.Reader, at time.Time, keep func(keys string)
 	fits := false
 	err := archive.Pieces(log, func(piece *archive.Reader) (more bool, err error) {
 		h := piece.Header
+		if err := h.CheckLevel(); err != nil {
+			return false, err
+		}
 		if h.Network != b.header.Network && b.known > 0 {
 			return false, nil // earlier releases appended the log of a restored successor network
 		}

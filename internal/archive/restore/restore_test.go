@@ -254,3 +254,20 @@ func TestARestoredClosedNetworkStaysClosed(t *testing.T) {
 		t.Errorf("its node makes no secret: %+v, %v", who, err)
 	}
 }
+
+func TestBackupOfALaterLevelIsRejected(t *testing.T) {
+	var file bytes.Buffer
+	w, err := archive.NewWriter(&file, archive.Header{Network: "net", Groups: 2, Level: messages.FeatureLevel + 1})
+	if err == nil {
+		err = w.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Restore(bytes.NewReader(file.Bytes()), Options{Dir: t.TempDir()}); !errors.Is(err, messages.Denied) {
+		t.Errorf("restore: %v", err)
+	}
+	if _, err := Look(&file, t.TempDir(), nil, nil); !errors.Is(err, messages.Denied) {
+		t.Errorf("verify: %v", err)
+	}
+}

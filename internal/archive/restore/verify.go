@@ -39,6 +39,9 @@ func Look(from io.Reader, dir string, logger *slog.Logger, see func(messages.Gro
 	}
 	defer file.Close()
 	v.Header = file.Header
+	if err := file.Header.CheckLevel(); err != nil {
+		return v, err
+	}
 	if len(file.Header.After) > 0 {
 		return v, errNoStates
 	}
