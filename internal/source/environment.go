@@ -37,9 +37,10 @@ type needs struct {
 	Local        string            `json:",omitempty"` // requirements for the project's dependencies in the checkout, relative to Package
 	Secrets      map[string]string `json:",omitempty"` // Secrets.IDs
 
-	project bool // it is a package, which is installed
-	locked  bool // Constraints has the versions of uv.lock
-	needsUV bool // the project names sources for its dependencies that pip would ignore
+	project bool   // it is a package, which is installed
+	locked  bool   // Constraints has the versions of uv.lock
+	stale   string // a dependency that uv.lock does not satisfy; empty if there is none
+	needsUV bool   // the project names sources for its dependencies that pip would ignore
 }
 
 // ready is the name of the file that says that an environment is complete. A
@@ -57,8 +58,15 @@ func (s *Source) environment(ctx context.Context, p *messages.Processor, python 
 	if err == nil || !n.locked || ctx.Err() != nil {
 		return e, err
 	}
-	// Earlier releases ignored uv.lock, so a deployed commit can have one that is out of date.
-	n.Constraints = ""
+	n.Constraints, n.locked = "", false
+	if n.stale != "" {
+		note := "uv.lock is out of date and was ignored: " + n.stale + "; run uv lock, and commit the file"
+		progress(note)
+		e, err = s.environmentFor(ctx, n, c, progress)
+		e.notes = append(e.notes, note)
+		return e, err
+	}
+	// Earlier releases ignored uv.lock, so a deployed commit can have one that cannot be installed.
 	earlier := environment{dir: filepath.Join(s.config.Dir, "environments", n.key())}
 	if earlier.read() != nil {
 		return e, err
@@ -126,10 +134,14 @@ func (s *Source) needsOf(p *messages.Processor, python interpreter, c checkout) 
 		n.Requirements = strings.TrimSpace(n.Requirements + "\n" + project.requiresFrom(r.folder))
 	}
 	if n.needsUV = n.project && project.hasSources; r.text == "" && r.constraints == "" && (n.project || n.Requirements != "") {
-		if n.Constraints, err = lockedVersions(c.dir, project.folder); err != nil {
+		lock, err := readLock(c.dir, project.folder)
+		if err != nil {
 			return n, err
 		}
-		n.locked = n.Constraints != ""
+		n.Constraints = lock.constraints()
+		if n.locked = n.Constraints != ""; n.locked {
+			n.stale = lock.unsatisfied(declaredDependencies(c.dir, project.folder))
+		}
 	}
 	if n.project || n.Requirements != "" {
 		n.Secrets = s.secrets.IDs

@@ -28,12 +28,12 @@ type uvLock struct {
 	} `toml:"package"`
 }
 
-// lockedVersions returns the versions in a project's uv.lock as constraints, which both uv and pip
-// accept. It returns "" if there is no lock file. The lock file of a workspace is in its root.
-func lockedVersions(dir, folder string) (string, error) {
+// readLock reads a project's uv.lock. The result is empty if there is no lock file. The lock file of
+// a workspace is in its root.
+func readLock(dir, folder string) (lock uvLock, err error) {
 	root, err := os.OpenRoot(dir) // links cannot lead out of the checkout
 	if err != nil {
-		return "", err
+		return lock, err
 	}
 	defer root.Close()
 	folder = path.Clean(folder)
@@ -43,19 +43,18 @@ func lockedVersions(dir, folder string) (string, error) {
 	file := path.Join(folder, uvLockFile)
 	text, err := root.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
+		return lock, nil
 	}
-	var lock uvLock
 	if err == nil {
 		err = toml.Unmarshal(text, &lock)
 	}
 	if err != nil {
-		return "", messages.Errorf(messages.Invalid, "read project", file, "%v", err).WithHint("run uv lock, and commit the file")
+		return lock, messages.Errorf(messages.Invalid, "read project", file, "%v", err).WithHint("run uv lock, and commit the file")
 	}
-	return lock.constraints(), nil
+	return lock, nil
 }
 
-// constraints pins the packages that come from an index.
+// constraints pins the packages that come from an index, in a form that both uv and pip accept.
 func (l uvLock) constraints() string {
 	versions := map[string]int{}
 	for _, p := range l.Packages {

@@ -169,10 +169,42 @@ package = [
   {name = "six", version = "3", source = {registry = "i"}},
 ]`})
 	want := "numpy==1 ; python_version < '3.9' or os_name == 'nt'\nnumpy==2 ; python_version >= '3.9'\nsix==3"
-	if got, err := lockedVersions(r.dir, "app"); err != nil || got != want {
-		t.Errorf("got %q, %v; want %q", got, err, want)
+	if got, err := readLock(r.dir, "app"); err != nil || got.constraints() != want {
+		t.Errorf("got %q, %v; want %q", got.constraints(), err, want)
 	}
-	if got, err := lockedVersions(r.dir, "other"); err != nil || got != "" {
-		t.Errorf("a project outside the workspace has %q, %v", got, err)
+	if got, err := readLock(r.dir, "other"); err != nil || got.constraints() != "" {
+		t.Errorf("a project outside the workspace has %q, %v", got.constraints(), err)
+	}
+}
+
+func TestStaleLockFileIsIgnoredWithAWarning(t *testing.T) {
+	s, _ := sourceWithWheels(t)
+	s.config.PipOnly = true
+	r := newRepository(t, map[string]string{"m.py": "import little", "pyproject.toml": "[project]\ndependencies = ['little>=2']\n",
+		"uv.lock": "[[package]]\nname = 'little'\nversion = '1'\nsource = { registry = 'file:///index' }\n"})
+	e, _, err := prepareWith(t, s, r.processor("m"), "")
+	if err != nil || evaluate(t, e, "m.little.version") != "2" {
+		t.Fatalf("the required version is not installed: %v", err)
+	}
+	if want := "it has little 1, but the project requires little>=2"; !strings.Contains(strings.Join(e.Notes, ""), want) {
+		t.Errorf("the notes %q lack %q", e.Notes, want)
+	}
+}
+
+func TestLockFileIsStaleIfADependencyIsUnsatisfied(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, map[string]string{"uv.lock": "[[package]]\nname = 'a-b'\nversion = '1.10.2'\n"})
+	lock, err := readLock(r.dir, ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for dependency, stale := range map[string]bool{
+		"A_b": false, "a.b[x] >=1.9, <2": false, "a-b==1.10.*": false, "a-b~=1.4": false, "a-b==1.10.2.0": false,
+		"a-b; python_version >= '3.9'": false, "a-b @ https://example.org/a==2": false, "./local": false, "elasticcode": false,
+		"other": true, "a-b>=1.11": true, "a-b<1.10": true, "a-b~=1.4.0": true, "a-b!=1.*": true, "a-b==1.10": true,
+	} {
+		if got := lock.unsatisfied([]string{dependency}); (got != "") != stale {
+			t.Errorf("%s: got %q, want stale to be %v", dependency, got, stale)
+		}
 	}
 }
