@@ -116,7 +116,7 @@ func (c *cli) listCalls(ctx context.Context, f *callsFlags) error {
 		if err := withArguments(ctx, net, found.Calls); err != nil {
 			return err
 		}
-		if (f.workflows || c.wantsAllRows()) && found.Total > int64(f.page)*int64(f.rows) {
+		if (f.whole || f.workflows || c.wantsAllRows()) && found.Total > int64(f.page)*int64(f.rows) {
 			defer c.more(f.page, maxResultRows)
 		}
 		return c.writeList(callDocuments(found.Calls), callsDocument(found, f))

@@ -129,3 +129,20 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 	}
 	complains(t, newShell(t, &fake{}).run("queue", "show", "missing", "--watch"), 3, "missing")
 }
+
+func TestJSONListOfCallsNotesThatThereAreMore(t *testing.T) {
+	f := &fake{}
+	for i := range defaultRows + 1 {
+		f.calls = append(f.calls, fakeCall("finished", i))
+	}
+	s := newShell(t, f)
+	for _, format := range []string{"json", "yaml"} {
+		if r := s.run("ls", "calls", "-o", format); r.code != 0 || !strings.Contains(r.err, "more rows are available") {
+			t.Errorf("%s: exit %d, %q", format, r.code, r.err)
+		}
+	}
+	f.calls = f.calls[:defaultRows]
+	if r := s.run("ls", "calls", "-o", "json"); r.code != 0 || r.err != "" {
+		t.Errorf("a complete list: exit %d, %q", r.code, r.err)
+	}
+}
