@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
@@ -93,7 +94,6 @@ var (
 	identifier = regexp.MustCompile(`^[0-9]+e[0-9]+$|^-?0[0-9][0-9.eE]*$`)
 	// trailingZero matches decimals such as 3.10, which may be versions.
 	trailingZero = regexp.MustCompile(`^[0-9]+\.[0-9]+0$`)
-	numberLike   = regexp.MustCompile(`^-?\.?[0-9]`)
 )
 
 // shortestHash is the length of git's abbreviated commit hashes. Shorter words such as 1e6 are numbers.
@@ -104,7 +104,7 @@ func (f function) undeclared(word string) (string, error) {
 	switch {
 	case identifier.MatchString(word) && (len(word) >= shortestHash || !json.Valid([]byte(word))):
 		return literal.Quote(word), nil
-	case f.program && numberLike.MatchString(word) && !json.Valid([]byte(word)): // 0xff or .5 would be respelled
+	case f.program && utf8.ValidString(word) && !json.Valid([]byte(word)): // a Python literal such as True or 0xff would be respelled
 		return literal.Quote(word), nil
 	case !f.program && trailingZero.MatchString(word):
 		f.c.notef("%s is sent as a number; to keep its last zero, declare the parameter as a string or write '%q'", word, word)

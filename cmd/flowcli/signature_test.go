@@ -40,3 +40,15 @@ func TestTypedWordsKeepTheirCharacters(t *testing.T) {
 		}
 	}
 }
+
+func TestProgramReceivesWordsAsTyped(t *testing.T) {
+	f := function{c: newCLI(world{}), program: true}
+	for word, want := range map[string]string{
+		"True": `"True"`, "None": `"None"`, "0x10": `"0x10"`, "(1,2)": `"(1,2)"`, "['a']": `"['a']"`, "{1}": `"{1}"`, "'a'": `"'a'"`,
+		"1.10": "1.10", "true": "true", `{"a": 1}`: `{"a": 1}`,
+	} {
+		if got, err := f.value("", 0, word); got != want || err != nil {
+			t.Errorf("%s: got %s, %v; want %s", word, got, err, want)
+		}
+	}
+}
