@@ -62,6 +62,7 @@ var addLongs = map[messages.Kind]string{
 	messages.Kind_KIND_PLUG: "Add a plug, which forwards the output of one socket's function to another socket.",
 	messages.Kind_KIND_QUOTA: `Add a quota for a group of processors. The quota limits how many CPUs and other resources,
 such as GPUs, the processors can request in total.`,
+	messages.Kind_KIND_USER:      "Add a user. If you omit the name in a terminal, flowcli asks for the name, email and password.",
 	messages.Kind_KIND_SCHEDULER: "Add a scheduler, which is a named group of nodes that you can assign processors to.",
 	messages.Kind_KIND_SINK:      "Add a sink, which exports completed calls to a destination such as a directory or a database.",
 }
@@ -72,6 +73,11 @@ func newAddObject(c *cli, t thing) *cobra.Command {
 	cmd.Long = addLongs[t.kind]
 	cmd.Example = addExamples[t.kind]
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if t.kind == messages.Kind_KIND_USER && len(args) == 0 && !cmd.Flags().Changed("name") && isTerminal(c.in) {
+			if err := c.promptForUser(cmd.Context(), cmd.Flags()); err != nil {
+				return err
+			}
+		}
 		object, err := newObject(cmd, args, t)
 		if err != nil {
 			return err
