@@ -19,10 +19,22 @@ type Grant struct {
 func ParseGrant(text string) (Grant, error) {
 	name, on, _ := strings.Cut(strings.TrimSpace(text), " ")
 	right := Right(strings.ToUpper(name))
+	if other := Replacement(name); other != "" {
+		return Grant{}, fmt.Errorf("permission %s is replaced by %s", right, other)
+	}
 	if !slices.Contains(Rights(), right) {
 		return Grant{}, fmt.Errorf("unknown permission %q", name)
 	}
 	return Grant{Right: right, On: strings.TrimSpace(on)}, nil
+}
+
+// Replacement describes what to grant instead of a permission that only pyfi has, or returns "".
+// The old name is not an alias, because its replacement allows more.
+func Replacement(name string) string {
+	if strings.EqualFold(name, "READ_LOG") {
+		return "READ_SOCKET, which allows reading the logs, arguments and results of a socket's calls"
+	}
+	return ""
 }
 
 func (g Grant) String() string {

@@ -59,3 +59,8 @@ func TestRestrictionsAreExportedAndKept(t *testing.T) {
 		}
 	}
 }
+
+func TestReadLogNamesItsReplacement(t *testing.T) {
+	_, err := Read("roles: [{name: r, privileges: [read_log]}]")
+	wantError(t, err, messages.Invalid, "READ_LOG is replaced by READ_SOCKET")
+}

@@ -166,6 +166,9 @@ func normal(op, name string, texts []string) error {
 				all = append(all, string(r))
 			}
 			word, _, _ := strings.Cut(strings.TrimSpace(text), " ")
+			if access.Replacement(word) != "" {
+				return refusal
+			}
 			if near := nearest.Name(strings.ToUpper(word), all); near != "" {
 				return refusal.WithHint("did you mean %s?", near)
 			}
