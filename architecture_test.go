@@ -75,6 +75,8 @@ func rules() map[string][]string {
 		"internal/signature": {"messages"},
 		// storedrepo converts stored commits to git objects, for the API, the mirrors and flowcli.
 		"internal/storedrepo": {"messages"},
+		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
+		"internal/yamlpaste": {"messages"},
 	}
 	for _, p := range pure {
 		r[p] = vocabulary
@@ -96,6 +98,9 @@ func rules() map[string][]string {
 	r["internal/sink"] = append(r["internal/sink"], "internal/signature")
 	for _, user := range []string{"internal/api", "internal/source", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/storedrepo")
+	}
+	for _, user := range []string{"internal/api", "cmd/flowcli"} {
+		r[user] = append(r[user], "internal/yamlpaste")
 	}
 	return r
 }

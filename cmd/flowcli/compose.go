@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/textfile"
+	"github.com/elasticcode/flow/messages/yamldoc"
 )
 
 // maxConcurrentReads limits how many repositories a node reads concurrently.
@@ -211,6 +212,9 @@ func (c *cli) readDocument(cmd *cobra.Command, args []string) (string, error) {
 	text, err := c.fileText(cmd.Context(), args[0])
 	if err != nil {
 		return "", err
+	}
+	if top, err := yamldoc.Read([]byte(text)); top == nil && err == nil {
+		return "", messages.Errorf(messages.Invalid, "read", args[0], "the compose file is empty").WithHint("for a file that describes no objects, write {}")
 	}
 	return resolveRepositories(cmd.Context(), args[0], text)
 }

@@ -83,3 +83,17 @@ func TestComposeShowsAndApplies(t *testing.T) {
 	complains(t, s.run("compose", "plan", filepath.Join(dir, "none.yaml")), 3, "none.yaml")
 	complains(t, s.run("compose", "plan"), 2, "missing compose file", "export")
 }
+
+func TestEmptyAndPastedFilesAreRejectedWithTheirCause(t *testing.T) {
+	s := newShell(t, &fake{compose: &fakeCompose{plan: somePlan}})
+	for _, text := range []string{"", "# nothing\n", "---\n"} {
+		complains(t, s.pipe(text, "compose", "plan", "-", "--check"), 2, "the compose file is empty")
+	}
+	for text, cause := range map[string]string{
+		"```yaml\npipeline: [a]\n```\n": "line 1: the file contains a Markdown code fence",
+		"pipeline:\n\u00a0\u00a0- a\n":  "line 2: the line contains a no-break space",
+		"pipeline:\n\t- a\n":            "line 2: the line is indented with tabs",
+	} {
+		complains(t, s.pipe(text, "workflow", "run", "-"), 2, cause)
+	}
+}

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/internal/yamlpaste"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )
@@ -246,6 +246,9 @@ func (c *cli) readTree(ctx context.Context, file string) (string, error) {
 	}
 	root, err := tree.ReadYAML(text)
 	if err != nil {
+		if cause := yamlpaste.Cause(string(text), err, func(text string) error { _, err := tree.ReadYAML([]byte(text)); return err }); cause != nil {
+			err = cause
+		}
 		return "", messages.Errorf(messages.Invalid, opReadWorkflow, file, "%v", err).WithHint("%s", treeHint(text))
 	}
 	if root.Name == "" && file != "-" {
@@ -256,13 +259,10 @@ func (c *cli) readTree(ctx context.Context, file string) (string, error) {
 	return string(document), err
 }
 
-// treeHint returns the hint for an invalid workflow file. The YAML parser's errors do not explain the
-// first two cases.
+// treeHint returns the hint for an invalid workflow file. The YAML parser's errors do not explain a
+// wrong encoding.
 func treeHint(text []byte) string {
-	switch {
-	case bytes.Contains(text, []byte("\n\t")) && !json.Valid(text):
-		return "the file is indented with tabs, but YAML requires spaces"
-	case !utf8.Valid(text) && !bytes.Contains(text, []byte{0}): // UTF-16 is supported
+	if !utf8.Valid(text) && !bytes.Contains(text, []byte{0}) { // UTF-16 is supported
 		return "save the file as UTF-8"
 	}
 	return "for the file format, see flowcli workflow --help"

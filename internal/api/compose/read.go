@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/elasticcode/flow/internal/yamlpaste"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/yamldoc"
 )
@@ -26,6 +27,17 @@ func readExcept(text string, others []string) (*Document, error) {
 	if len(text) > MaxBytes {
 		return nil, messages.Errorf(messages.Invalid, reading, "", "the compose file is too large: %d bytes (limit %d)", len(text), MaxBytes)
 	}
+	document, err := readText(text, others)
+	if err == nil {
+		return document, nil
+	}
+	if cause := yamlpaste.Cause(text, err, func(text string) error { _, err := readText(text, others); return err }); cause != nil {
+		return nil, messages.Errorf(messages.Invalid, reading, fmt.Sprintf("line %d", cause.Line), "%s", cause.Reason)
+	}
+	return document, err
+}
+
+func readText(text string, others []string) (*Document, error) {
 	top, err := parse(text)
 	if err != nil {
 		return nil, err
@@ -259,6 +271,10 @@ func (w word) written(n *yaml.Node) (string, error) {
 			return pairsText(words), nil
 		}
 		return strings.Join(words, ", "), nil
+	case w.form == asPairs && n.Kind == yaml.MappingNode:
+		return writtenPairs(n, w.name)
+	case w.form == asList && n.Kind == yaml.MappingNode:
+		return "", refuse(n, "%s must be a list, such as [a, b]", w.name)
 	case w.form == asResources && n.Kind != yaml.ScalarNode:
 		return writtenResources(n, w.name)
 	case w.form == asOverrides || w.form == asMixins:
@@ -276,6 +292,23 @@ func (w word) written(n *yaml.Node) (string, error) {
 		return string(text), err
 	}
 	return scalar(n, w.name)
+}
+
+// writtenPairs converts a mapping to a list of KEY=VALUE. Values keep their spelling, so 1.10 is not 1.1.
+func writtenPairs(n *yaml.Node, what string) (string, error) {
+	var pairs []string
+	err := each(n, what, func(key, value *yaml.Node) error {
+		switch {
+		case strings.Contains(key.Value, "="):
+			return refuse(key, "the name %q in %s cannot contain =", key.Value, what).WithHint("write NAME: VALUE")
+		case isNull(value):
+			return refuse(key, "%s in %s has no value", key.Value, what).WithHint(`for an empty value, write %s: ""`, key.Value)
+		}
+		text, err := scalar(value, key.Value)
+		pairs = append(pairs, key.Value+"="+text)
+		return err
+	})
+	return pairsText(pairs), err
 }
 
 // scalar returns the text of a node that must be a single value.
