@@ -35,6 +35,8 @@ type Scheme struct {
 
 	idHeader string // contains the delivery ID
 	idField  string // the member of a JSON body that contains the delivery ID
+
+	alias *Scheme // the same scheme with other header names, for requests that lack header
 }
 
 const (
@@ -42,13 +44,18 @@ const (
 	standardTimestamp = "Webhook-Timestamp"
 )
 
+// standard returns the Standard Webhooks scheme for headers whose names start with a prefix.
+func standard(prefix string, alias *Scheme) *Scheme {
+	return &Scheme{
+		header: prefix + "-Signature", label: "v1,", encode: base64.StdEncoding.EncodeToString, base64Key: true, idHeader: prefix + "-Id", alias: alias,
+		timestamp: func(h http.Header) string { return h.Get(prefix + "-Timestamp") },
+		prefix:    func(id, timestamp string) string { return id + "." + timestamp + "." },
+	}
+}
+
 var schemes = map[string]*Scheme{
 	// https://github.com/standard-webhooks/standard-webhooks
-	messages.VerifyStandard: {
-		header: "Webhook-Signature", label: "v1,", encode: base64.StdEncoding.EncodeToString, base64Key: true, idHeader: standardID,
-		timestamp: func(h http.Header) string { return h.Get(standardTimestamp) },
-		prefix:    func(id, timestamp string) string { return id + "." + timestamp + "." },
-	},
+	messages.VerifyStandard: standard("Webhook", standard("Svix", nil)),
 	// https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 	messages.VerifyGitHub: {header: "X-Hub-Signature-256", label: "sha256=", encode: hex.EncodeToString, idHeader: "X-GitHub-Delivery"},
 	// https://github.com/stripe/stripe-python/blob/master/stripe/_webhook.py
@@ -112,6 +119,9 @@ func (s *Scheme) sign(key []byte, id, timestamp string, body []byte) string {
 // the same when the provider repeats the request. If the request has no such ID, Verify returns a
 // hash of the timestamp and the body.
 func (s *Scheme) Verify(h http.Header, body []byte, keys [][]byte, now time.Time) (id string, err error) {
+	if s.alias != nil && h.Get(s.header) == "" && h.Get(s.alias.header) != "" {
+		s = s.alias
+	}
 	signatures := labelled(h.Get(s.header), s.label)
 	if len(signatures) == 0 {
 		return "", fmt.Errorf("the request has no signature in the header %s", s.header)

@@ -20,6 +20,7 @@ var examples = []struct {
 	headers            map[string]string
 }{
 	{"standard", "whsec_dGVzdCBrZXk=", "msg_1", true, map[string]string{"webhook-id": "msg_1", "webhook-timestamp": "1700000000", "webhook-signature": "v1,AAAA v1,HS8G5pAE7IhcnSCMSsUeW6ab40gPk9tIHvwyoaukOnM="}},
+	{"standard", "whsec_dGVzdCBrZXk=", "msg_1", true, map[string]string{"svix-id": "msg_1", "svix-timestamp": "1700000000", "svix-signature": "v1,HS8G5pAE7IhcnSCMSsUeW6ab40gPk9tIHvwyoaukOnM=", "webhook-id": "not signed"}},
 	{"github", "test key", "d-1", false, map[string]string{"X-GitHub-Delivery": "d-1", "X-Hub-Signature-256": "sha256=a077f221a058e1db30a4cc4e5908b7d87139902e7cc517841242e6d7fbf5a1d9"}},
 	{"stripe", "whsec_test", "evt_1", true, map[string]string{"Stripe-Signature": "t=1700000000,v1=00,v1=a8a75095022e96364d445cca2fa537027294859f5cae3a8ba7114f690558f224,v0=00"}},
 	{"slack", "test key", "Ev1", true, map[string]string{"X-Slack-Request-Timestamp": "1700000000", "X-Slack-Signature": "v0=bfb34e54406079fb7b4e5bde8cb8ba3b4bdfd3a9c5563347953b482b311033fd"}},
