@@ -126,6 +126,28 @@ func TestNodeJSReceivesADirectory(t *testing.T) {
 	}
 }
 
+func TestInputsArePrivateCopies(t *testing.T) {
+	const python = `import os
+def edit(d):
+    file = d.files["a"]
+    with open(file, "a") as out:
+        out.write("!")
+    return [file.read_bytes().decode(), file.size, oct(os.lstat(d / "a").st_mode & 0o170200), file]
+`
+	const nodeJS = `exports.edit = async (d) => {
+  const fs = require("fs"), file = d.files.get("a");
+  fs.appendFileSync(file.path, "!");
+  return [await file.text(), file.size, "0o" + (fs.lstatSync(d.path + "/a").mode & 0o170200).toString(8), file];
+}`
+	for _, s := range []*subject{start(t, python), inNodeJS(t, nodeJS, takes("edit", "d"))} {
+		expect[Ready](s)
+		// The mode is that of a regular, writable file.
+		if d := callWithDirectory(t, s, "edit"); !strings.HasPrefix(string(d.Result), `["data!",5,"0o100200",`) || len(d.NewBlobs) != 1 {
+			t.Errorf("got %s, %v and %d new blobs, want the changed file", d.Result, d.Failure, len(d.NewBlobs))
+		}
+	}
+}
+
 func TestWorkingDirectoryIsSentWithoutSecretsAndInputs(t *testing.T) {
 	for _, s := range []*subject{
 		start(t, "def here(d):\n    return d.path and type(d)('.')\n"),

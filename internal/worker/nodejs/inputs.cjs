@@ -14,20 +14,10 @@ const { readAll } = require('./pipe.cjs');
  * @typedef {InstanceType<typeof File>} AnyFile
  */
 
-/** @param {string} path */
-function isWritable(path) {
-  try {
-    fs.accessSync(path, fs.constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 /** Returns a text that changes when a file or link is modified, moved or replaced. @param {string} path */
 function stampOf(path) {
-  const { ino, size, mtimeMs } = fs.lstatSync(path);
-  return `${ino} ${size} ${mtimeMs} ${path}`;
+  const { ino, size, mtimeMs, ctimeMs } = fs.lstatSync(path);
+  return `${ino} ${size} ${mtimeMs} ${ctimeMs} ${path}`;
 }
 
 /** Reads a blob as a Buffer or typed array, if one can represent it. @param {AnyFile} file @param {string} path */
@@ -104,17 +94,23 @@ class Inputs {
     return new Map([...localDirectory(path).files].map(([relative, file]) => [relative, this.placed.get(stampOf(file.path)) ?? file]));
   }
 
-  /** Makes a file appear at a path. A process that could change the stored blob gets a copy. @param {AnyFile} file @param {string} path */
+  /** @type {NonNullable<Source['changedPath']>} */
+  changedPath(received) {
+    const path = this.paths.get(received);
+    return path && fs.existsSync(path) && !this.placed.has(stampOf(path)) ? path : undefined;
+  }
+
+  /** Creates a private copy of a file. @param {AnyFile} file @param {string} path */
   place(file, path) {
-    const { data, handle } = File.locate(file);
+    const { data, path: changed } = File.locate(file);
     fs.mkdirSync(dirname(path), { recursive: true });
-    if (data) return fs.writeFileSync(path, data, { mode: 0o444 });
-    const link = this.linkOf(handle);
-    if (!link) throw new Error('the file has no path, because the node did not fetch it for the running call; use save() or stream()');
-    if (isWritable(link)) fs.copyFileSync(link, path, fs.constants.COPYFILE_FICLONE);
-    else fs.symlinkSync(link, path);
+    const original = changed ?? this.linkOf(storedHandle(file));
+    if (data) fs.writeFileSync(path, data);
+    else if (original) fs.copyFileSync(original, path, fs.constants.COPYFILE_FICLONE);
+    else throw new Error('the file has no path, because the node did not fetch it for the running call; use save() or stream()');
+    fs.chmodSync(path, 0o644); // a copy has the mode of the stored blob, which is read-only
     const earlier = new Date(Date.now() - 2000); // so that even an immediate write changes the stamp
-    fs.lutimesSync(path, earlier, earlier);
+    fs.utimesSync(path, earlier, earlier);
     this.placed.set(stampOf(path), file);
   }
 

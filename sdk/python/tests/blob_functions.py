@@ -1,7 +1,7 @@
 """The functions that test_blobs.py calls."""
 
-import contextlib
 import os
+import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -21,10 +21,23 @@ def path_of(file):
     return os.fspath(file)
 
 
-def overwrite(file):
-    with contextlib.suppress(OSError):
-        Path(file).write_text("changed")
-    return file
+def change(file: File, how):
+    if how == "replace":
+        Path(f"{file.path}.new").write_text("x,y")
+        os.replace(f"{file.path}.new", file)
+    elif how == "append":
+        os.chmod(file, 0o644)
+        with open(file, "a") as out:
+            out.write(",c")
+    elif how == "overwrite":
+        file.path.write_text("x,y")
+    elif how == "remove":
+        os.remove(file)
+    return [file, file.read_bytes(), file.size, bool(file.path and file.url)]
+
+
+def pack(directory):
+    return File(shutil.make_archive(str(this_call().temp_dir() / "packed"), "tar", directory))
 
 
 def annotated(blob: Blob, file: File, *, data: bytes):

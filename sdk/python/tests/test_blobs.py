@@ -3,6 +3,7 @@
 import asyncio
 import os
 import pickle
+import tarfile
 import tempfile
 import time
 import unittest
@@ -20,9 +21,10 @@ SCRIPT = """
 same() { echo "$1"; }
 size() { wc -c <"$data"; }
 upper() { tr a-z A-Z <"$1" >"$FLOW_OUT/upper.txt"; printf '{"file": "%s", "version": 3.10, "other": "/tmp"}' "$FLOW_OUT/upper.txt"; }
-tree() { cp -L "$1/a/0.txt" "$FLOW_OUT"; echo "$FLOW_OUT"; }
+tree() { cp -P "$1/a/0.txt" "$FLOW_OUT"; echo "$FLOW_OUT"; }
 member() { echo "$1/a/0.txt"; }
 edit() { sed -i s/a/X/ "$1"; echo "$1"; }
+append() { [[ ! -L $1 ]] && printf ,c >>"$1" && echo "$1"; }
 beside() { tr a X <"$1" >"$1.new"; echo "$1.new"; }
 missing() { echo "$FLOW_OUT/missing"; }
 count() { find "$FLOW_OUT" "$FLOW_ARTIFACTS" | wc -l; [[ -z $1 ]] || touch "$FLOW_OUT/$1" "$FLOW_ARTIFACTS/$1"; }
@@ -77,10 +79,23 @@ class Shared:
 
     def test_a_file_keeps_its_name_and_type(self):
         self.assertEqual(socket("describe")(self.file()), [True, False, "text/csv", 'Köln "1".csv', "a,b"])
-        file, out = socket("overwrite")(self.file()), self.folder()
+        file, out = socket("echo")(self.file()), self.folder()
         self.assertEqual(file.save(out), out / 'Köln "1".csv')
         self.assertEqual([path.read_text() for path in (*out.iterdir(), Path(file), Path(pickle.loads(pickle.dumps(file))))], ["a,b"] * 3)
         self.assertEqual(socket("echo")(socket("create")(0)).read_bytes(), b"")
+
+    def test_a_function_changes_only_its_own_copy_of_a_file(self):
+        stored = upload(self.file())
+        for how, want in ("replace", b"x,y"), ("append", b"a,b,c"), ("overwrite", b"x,y"), ("remove", b"a,b"), ("keep", b"a,b"):
+            with self.subTest(how):
+                file, *seen = socket("change")(stored, how)
+                self.assertEqual([file.name, file.type, file.read_bytes()], [stored.name, "text/csv", want])
+                self.assertEqual(seen, [want, len(want), want == b"a,b"])
+        self.assertEqual(socket("change")(b"a,b", "append")[0], b"a,b,c")
+
+    def test_an_archive_of_a_received_directory_has_the_content(self):
+        with tarfile.open(socket("pack")(self.tree(1))) as archive:
+            self.assertEqual(archive.extractfile("./a/0.txt").read(), b"0")
 
     def test_annotations_select_the_type_at_any_size(self):
         for data in b"abc", DATA:
@@ -215,6 +230,10 @@ class OnNode(Shared, Deployment):
     def test_bash_returns_what_is_at_the_path(self):
         for name in "edit", "beside":
             self.assertEqual(Socket("shell." + name)(self.file()).read_bytes(), b"X,b")
+
+    def test_bash_changes_only_its_own_copy_of_a_file(self):
+        stored = upload(self.file())
+        self.assertEqual([Socket("shell.append")(stored).read_bytes() for _ in range(2)], [b"a,b,c"] * 2)
 
     def test_each_script_starts_with_empty_directories(self):
         self.assertEqual([Socket("shell.count")(name) for name in ("", "", "left", "", "")], [2] * 5)

@@ -58,12 +58,6 @@ class Fetched(Source):
         except (FileNotFoundError, shutil.SpecialFileError):
             super().copy(handle, path)
 
-    def link(self, handle: dict, path: Path) -> None:
-        if self.is_available(handle) and not os.access(self.path(handle), os.W_OK):
-            os.symlink(self.path(handle), path)
-        else:  # root ignores permissions, and could change the stored blob
-            super().link(handle, path)
-
 
 def remote() -> Source:
     from .bundled._transport._transfer import Remote  # slow to import

@@ -56,13 +56,6 @@ class Source:
         with self.open(handle) as stream, open(path, "wb") as out:
             shutil.copyfileobj(stream, out, CHUNK)
 
-    def link(self, handle: Handle, path: Path) -> None:
-        """Makes the content available at a temporary, read-only path."""
-        self.copy(handle, path)
-        os.utime(path, (time.time() - 2,) * 2)  # so that even an immediate write changes the stamp
-        if os.name == "posix":  # Windows cannot remove read-only files
-            path.chmod(0o444)
-
 
 class Inline(Source):
     """Reads data URLs."""
@@ -98,8 +91,19 @@ class Blob(metaclass=_Kind):
     """
 
     __flow_kinds__: tuple[str, ...] = ("Blob",)
-    _handle: Handle
-    _source: Source
+    _origin: tuple[Handle, Source]
+
+    def _locate(self) -> tuple[Handle, Source]:
+        """Returns the handle and the source of the current content."""
+        return self._origin
+
+    @property
+    def _handle(self) -> Handle:
+        return self._locate()[0]
+
+    @property
+    def _source(self) -> Source:
+        return self._locate()[1]
 
     @property
     def type(self) -> str:
@@ -118,7 +122,7 @@ class Blob(metaclass=_Kind):
 
     @property
     def url(self) -> str:
-        """The URL in the blob's handle, or `""` for a file that you created from a local path."""
+        """The URL in the blob's handle, or `""` for a file that you created from a local path or have changed."""
         return str(self._handle.get(BLOB, ""))
 
     def open(self) -> BinaryIO:
@@ -158,6 +162,12 @@ class Blob(metaclass=_Kind):
             with contextlib.suppress(FileNotFoundError):
                 partial.unlink()
 
+    def _place(self, path: Path) -> object:
+        """Creates a private copy at a new path, and returns its stamp."""
+        self._source.copy(self._handle, path)
+        os.utime(path, (time.time() - 2,) * 2)  # so that even an immediate write changes the stamp
+        return stamp(path)
+
     def _file_name(self) -> str:
         return check_name(self.name or "blob" + {_formats.ARRAY: ".npy", _formats.ARROW: ".arrow"}.get(self.type.partition(";")[0], ""))
 
@@ -173,6 +183,7 @@ class File(Blob):
 
     __flow_kinds__ = ("File", "Blob")
     _path: Path | None = None
+    _stamp: object = None  # of a received file, when it was placed at _path
 
     def __init__(self, path: str | os.PathLike[str], *, name: str | None = None, type: str | None = None) -> None:
         """The file is read when the value is sent, so a file in a result must still exist after the function returns.
@@ -182,7 +193,13 @@ class File(Blob):
         if not stat.S_ISREG(self._path.stat().st_mode):
             raise ValueError(f"{self._path} is not a regular file" + ("; use Directory(…)" if self._path.is_dir() else ""))
         name = check_name(self._path.name if name is None else name)
-        self._handle, self._source = {"type": type or _formats.type_of(name), "name": name}, _Disk(self._path)
+        self._origin = {"type": type or _formats.type_of(name), "name": name}, _Disk(self._path)
+
+    def _locate(self) -> tuple[Handle, Source]:
+        with contextlib.suppress(FileNotFoundError):  # without its copy, a received file has its original content
+            if self._path is not None and self._stamp is not None and self._stamp != stamp(self._path):
+                return {key: label for key, label in self._origin[0].items() if key in ("type", "name")}, _Disk(self._path)
+        return self._origin
 
     @property
     def size(self) -> int:
@@ -191,13 +208,12 @@ class File(Blob):
 
     @property
     def path(self) -> Path:
-        """The file's path on this machine. A received file is read-only, and is downloaded first if necessary. Its path
-        is valid until the running call ends or, outside a call, until the process exits.
+        """The file's path on this machine. For a received file, this is a private copy that you can change. It is
+        created on first use, and exists until the running call ends or, outside a call, until the process exits.
         """
         if self._path is None or self.url and not self._path.exists():
             path = temporary_directory() / self._file_name()
-            self._source.link(self._handle, path)
-            self._path = path
+            self._path, self._stamp = path, self._place(path)
         return self._path
 
     def __fspath__(self) -> str:
@@ -244,7 +260,7 @@ class Directory(metaclass=_Kind):
             root = temporary_directory()
             for path, file in self._below(root):
                 path.parent.mkdir(parents=True, exist_ok=True)
-                file._source.link(file._handle, path)
+                file._place(path)
             self._stamps = {name: stamp(root / name) for name in self._files or ()}
             self._path = root
         return self._path
@@ -279,7 +295,7 @@ class Directory(metaclass=_Kind):
 def received(cls: type[Blob], handle: Handle, source: Source) -> Any:
     """Returns a Blob or File for a handle."""
     blob = cls.__new__(cls)
-    blob._handle, blob._source = handle, source
+    blob._origin = handle, source
     return blob
 
 
@@ -292,7 +308,7 @@ def received_directory(files: Mapping[str, File]) -> Directory:
 def stamp(path: str | os.PathLike[str]) -> object:
     """Returns a value that changes when a file or link is modified or replaced."""
     info = os.lstat(path)
-    return info.st_ino, info.st_size, info.st_mtime_ns
+    return info.st_ino, info.st_size, info.st_mtime_ns, info.st_ctime_ns  # some tools restore the modification time
 
 
 def _walk(path: Path, prefix: str, parents: tuple[Path, ...]) -> Iterator[tuple[str, File]]:

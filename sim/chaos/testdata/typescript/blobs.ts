@@ -39,7 +39,8 @@ async function files() {
   writeFileSync(note.path, "hello");
   const [path, ...texts] = await media.read.run(note);
   assert.deepEqual([path.endsWith(`/${note.name}`), existsSync(path), texts], [true, false, ["hello", "hello"]]);
-  const same = await media.overwrite.run(note);
+  const same = await media.echo.run(note);
+  assert.equal(await (await media.overwrite.run(same)).text(), "changed");
   assert.deepEqual([same.name, same.type, await same.text(), String(await same.bytes({ start: 1, end: 3 }))], [note.name, "text/plain", "hello", "el"]);
   assert.throws(() => same.path, /use save\(\)/);
   const [passed, total] = await media.nested.run(same);

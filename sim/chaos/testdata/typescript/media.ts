@@ -9,11 +9,7 @@ export const copy = (input: File, tree: Directory) => ({ input: file(input.path)
 export const nested = async (input: File) => [await call("media.echo", input), await call("media.sum", ones(1e5))];
 
 export function overwrite(input: File) {
-  try {
-    writeFileSync(input.path, "changed");
-  } catch {
-    // Only root can write to the path, and then it is a copy.
-  }
+  writeFileSync(input.path, "changed");
   return input;
 }
 
