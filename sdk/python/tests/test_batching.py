@@ -2,6 +2,7 @@
 
 import asyncio
 import unittest
+from pathlib import Path
 
 from deployment import Deployment
 
@@ -68,8 +69,39 @@ async def share(n):
     return await _share(n)
 """
 
+FILES = """
+import asyncio, os
+from elasticcode import File, batched, this_call
+
+@batched(size=2, wait="1h")
+async def _write(names):
+    folder = this_call().temp_dir()
+    for name in names:
+        (folder / name).write_text(name)
+    return [File(folder / name) for name in names]
+
+@batched(size=4, wait="1h")
+async def _render(calls):
+    files = await asyncio.gather(*(_write(name) for name, _ in calls))
+    return [(file, calls[0][1]) for file in files]
+
+async def render(name):
+    own = this_call().temp_dir()
+    file, first = await _render((name, own))
+    while first != own and first.exists():  # until the batch's first call has ended
+        await asyncio.sleep(0.01)
+    return [file, os.fspath(file)]
+"""
+
 
 class InWorker(Deployment):
+    def test_the_files_of_a_batch_exist_until_its_last_call_ends(self):
+        self.commit({"files.py": FILES})
+        self.flowcli("spawn", "-g", ".", "-w", "4", "--call-cpus", "0.01")
+        results = [call.get(120) for call in [Socket("files.render").submit(name) for name in "abcd"]]
+        self.assertEqual([file.read_bytes() for file, _ in results], [b"a", b"b", b"c", b"d"])
+        self.assertEqual([path for _, path in results if Path(path).parents[1].exists()], [])
+
     def test_concurrent_calls_form_one_batch(self):
         self.commit({"model.py": MODEL})
         self.flowcli("spawn", "-g", ".", "-w", "4", "--call-cpus", "0.01")

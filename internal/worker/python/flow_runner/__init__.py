@@ -14,7 +14,21 @@ appender: Callable[[], Any]  # returns the running call's appends.Appender, for 
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
 blobs: dict[int, object] = {}  # see elasticcode._values._tags
+batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files
 
 # The package elasticcode sets this hook when a function first submits a call. It waits until the running call's
 # submissions are durable, and raises the first error of theirs that the function has not read.
 flush: Callable[[], None] | None = None
+
+
+def directory_owner() -> Any:
+    """Returns the running batch's BatchDirectory, the running call's Outputs, or None."""
+    batch = batch_directory.get()
+    return batch if batch is not None and not batch.closed else current_outputs()  # noqa: F821
+
+
+def share_directory(callers: list) -> Any:
+    """Returns a context manager in which temporary files belong to all callers, which are contextvars.Context objects."""
+    from .batch_files import BatchDirectory
+
+    return BatchDirectory([caller.run(directory_owner) for caller in callers])

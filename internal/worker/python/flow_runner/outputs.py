@@ -26,7 +26,9 @@ class Outputs:
         self.artifacts: dict[str, dict] = {}
         self.postponed: list[tuple[int, Any]] = []  # numbers and contents for flush()
         self.numbers = count()
+        self.home: str = runner.home
         self.path = ""
+        self.shared: list[Any] = []  # the BatchDirectory of each batch that the call has joined
         self.closed = False
 
     def store(self, contents: list, in_result: bool = False) -> list[str]:
@@ -59,7 +61,7 @@ class Outputs:
 
     def directory(self) -> str:
         """Returns the path for the call's temporary files. The caller creates it."""
-        self.path = os.path.join(self.runner.home, TEMPORARY + str(self.seq))
+        self.path = os.path.join(self.home, TEMPORARY + str(self.seq))
         return self.path
 
     def remove_directory(self) -> None:
@@ -73,6 +75,8 @@ class Outputs:
         with SEND_LOCK:
             self.closed = True
         self.remove_directory()
+        for directory in self.shared:
+            directory.release()
         if not self.artifacts:
             return b""
         text = json.dumps(self.artifacts, separators=(",", ":")).encode()

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import functools
 import inspect
+import sys
 import threading
 from collections import deque
 from collections.abc import Coroutine, Iterable, Mapping, Set
+from contextlib import nullcontext
 from contextvars import Context, copy_context
 from datetime import timedelta
 from typing import Any, Callable, NamedTuple, TypeVar
@@ -94,13 +96,18 @@ class _Batcher:
         if not batch:
             return
         # The context sends the function's output to the log of the batch's first call.
-        task = self._task = batch[0].context.run(self.loop.create_task, self._run([request.item for request in batch]))
+        task = self._task = batch[0].context.run(self.loop.create_task, self._run(batch))
         task.add_done_callback(lambda _: self._finish(batch, task))
         callers = asyncio.gather(*(request.future for request in batch), return_exceptions=True)
         callers.add_done_callback(lambda _: task.cancel())
 
-    async def _run(self, items: list[Any]) -> list[Any]:
+    async def _run(self, batch: list[_Request]) -> list[Any]:
         _scope.current.set(None)  # the batch is not part of its first caller's transaction
+        share_directory = getattr(sys.modules.get("flow_runner"), "share_directory", nullcontext)
+        with share_directory([request.context for request in batch]):
+            return await self._call([request.item for request in batch])
+
+    async def _call(self, items: list[Any]) -> list[Any]:
         count, returned = len(items), await self._function(items)
         # Iterating over a table would yield its columns.
         if not isinstance(returned, Iterable) or isinstance(returned, (str, bytes, Mapping, Set)) or hasattr(type(returned), "columns"):

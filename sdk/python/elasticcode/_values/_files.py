@@ -342,8 +342,9 @@ def _check_path(path: str) -> str:
 
 def temporary_directory() -> Path:
     """Creates a directory that is removed when the running call ends or, outside a call, when the process exits."""
-    outputs = getattr(sys.modules.get("flow_runner"), "current_outputs", lambda: None)()
-    path = Path(_process_directory(os.getpid()) if outputs is None else outputs.directory(), os.urandom(8).hex())
+    runner = sys.modules.get("flow_runner")
+    owner = getattr(runner, "directory_owner", getattr(runner, "current_outputs", lambda: None))()  # older workers have only the latter
+    path = Path(_process_directory(os.getpid()) if owner is None else owner.directory(), os.urandom(8).hex())
     path.mkdir(parents=True)
     return path
 
