@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import functools
 import io
+import re
 from binascii import a2b_base64, b2a_base64
 from contextlib import suppress
 from importlib import import_module
 
+from ._comparison import check_unchanged
 from ._tags import is_a, mark
 
 TYPE_CHECKING = False
@@ -20,6 +22,7 @@ ARROW = "application/vnd.apache.arrow.file"
 _TABLE = ARROW + ";class="
 _UNNAMED = "$flow.unnamed"  # the column of a Series without a name
 _LABELS = b"$flow.columns"  # in the metadata of a table: a base64 Arrow file whose index has the column labels
+_NULLABLE = r"(U?Int|Float)\d+|boolean|(u?int\d+|float|double|bool)\[pyarrow\]"  # the names of pandas dtypes
 _MAX_HEADER = 10 + 65535  # bytes before the data, in version 1.0 of the .npy format
 
 
@@ -79,15 +82,24 @@ def _write_table(table: Any) -> tuple[str, list[memoryview]]:
     if is_a(table, "polars.DataFrame"):
         return _TABLE + "polars.DataFrame", [memoryview(table.write_ipc(None, compression="uncompressed").getvalue())]
     arrow, cls, out = _arrow(), "pyarrow.Table", _Buffers()
+    frame = None
     if is_a(table, "pandas.Series"):
-        table, cls = _from_pandas(table.to_frame(_UNNAMED) if table.name is None else table.to_frame()), "pandas.Series"
+        frame, cls = table.to_frame(_UNNAMED) if table.name is None else table.to_frame(), "pandas.Series"
     elif is_a(table, "pandas.DataFrame"):
-        table, cls = _from_pandas(table), "pandas.DataFrame"
+        frame, cls = table, "pandas.DataFrame"
+    if frame is not None:
+        table = _from_pandas(frame)
     for field in table.schema:  # pyarrow writes these columns, but cannot read them
         if arrow.types.is_dictionary(field.type) and getattr(field.type.value_type, "extension_name", "").startswith("pandas."):
             raise ValueError("cannot send a pandas column with categories that are intervals or periods; pass labels= to pandas.cut(), or convert the column with astype(str)")
+    if frame is not None:
+        check_unchanged(frame, table, _to_pandas)
+    table = table.unify_dictionaries()  # the file format allows one dictionary for each column
     with arrow.ipc.new_file(out, table.schema) as writer:
-        writer.write_table(table.unify_dictionaries())  # the file format allows one dictionary for each column
+        if table.num_rows or not table.num_columns or not all(column.num_chunks for column in table.columns):
+            writer.write_table(table)
+        else:  # write_table() would write no batch, and so omit the categories
+            writer.write_batch(arrow.RecordBatch.from_arrays([column.chunk(0) for column in table.columns], schema=table.schema))
     return _TABLE + cls, out.buffers
 
 
@@ -145,9 +157,23 @@ def _read_frame(data: Any) -> Any:
     with suppress(ImportError):  # registers intervals and periods, which pandas otherwise does only when it writes them
         import_module("pandas.core.arrays.arrow.extension_types")
     table = _read_table(data)
-    frame = table.to_pandas(integer_object_nulls=True).copy()  # without the copy, some columns are read-only
+    frame = _to_pandas(table).copy()  # without the copy, some columns are read-only
     if labels := (table.schema.metadata or {}).get(_LABELS):
         frame.columns = _read_table(a2b_base64(labels)).to_pandas().index
+    return frame
+
+
+def _to_pandas(table: Any) -> Any:
+    """Converts an Arrow table to a DataFrame, and restores the nullable types of its index, which pyarrow ignores."""
+    pandas, frame, metadata = _package("pandas"), table.to_pandas(integer_object_nulls=True), table.schema.pandas_metadata or {}
+    types = {column.get("field_name"): column["numpy_type"] for column in metadata.get("columns", ())}
+    fields = metadata.get("index_columns", ())
+    nullable = {n: field for n, field in enumerate(fields) if isinstance(field, str) and re.fullmatch(_NULLABLE, types.get(field, ""))}
+    if nullable:
+        levels = [frame.index.get_level_values(n) for n in range(len(fields))]
+        for n, field in nullable.items():
+            levels[n] = pandas.Index(pandas.api.types.pandas_dtype(types[field]).__from_arrow__(table[field]), name=levels[n].name)
+        frame.index = pandas.MultiIndex.from_arrays(levels) if len(levels) > 1 else levels[0]
     return frame
 
 

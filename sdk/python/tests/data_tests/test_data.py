@@ -1,6 +1,7 @@
 """Bytes, arrays, tables and NaN, on a node and in testing.local. `make data` installs the packages and runs this file."""
 
 import base64
+import datetime as dt
 import io
 import json
 import math
@@ -12,6 +13,7 @@ import sys
 import time
 import unittest
 import urllib.request
+from decimal import Decimal
 from pathlib import Path
 
 import numpy as np
@@ -116,6 +118,45 @@ class Shared:
         for n, value in enumerate(values + [pd.DataFrame([[1, 2]], columns=each) for each in labels]):
             with self.subTest(n):
                 self.same(Socket("functions.echo")(blob(value)), value)
+
+    def test_nullable_indexes_empty_categories_and_objects_arrive_equal(self):
+        ids = pd.Index([2**60 + 1, None], dtype="Int64", name="id")
+        with_attrs = pd.DataFrame({"n": [1]})
+        with_attrs.attrs = {"unit": "m"}
+        for n, value in enumerate(
+            [
+                pd.DataFrame({"n": [1, 2]}, index=ids),
+                pd.DataFrame({"n": [1, 2]}, index=ids.astype("int64[pyarrow]")),
+                pd.Series([1, 2], pd.MultiIndex.from_arrays([ids, pd.array([True, None]), ["a", "b"]])),
+                pd.DataFrame({"size": pd.Categorical([], ["S", "M"])}),
+                FRAME.iloc[:0].reset_index(drop=True),
+                pd.DataFrame({"day": [dt.date(2026, 1, 1), None], "price": [Decimal("1.10"), None], "point": [{"x": 1}, {"x": 2}], "vector": list(GRID)}),
+                with_attrs,
+            ]
+        ):
+            with self.subTest(n):
+                self.same(got := Socket("functions.echo")(blob(value)), value)
+                self.assertEqual(got.attrs, value.attrs)
+
+    def test_a_table_that_would_change_is_refused(self):
+        naive, aware = dt.datetime(2026, 1, 1, 9), pd.Timestamp("2026-01-01", tz="Asia/Tokyo")
+        for values in (
+            pd.Categorical([aware]),
+            [naive.date(), naive],
+            [naive, aware.to_pydatetime()],
+            [dt.time(9, tzinfo=dt.timezone(dt.timedelta(hours=2)))],
+            ["a", b"b"],
+            [{"x": 1}, {"y": 2}],
+            [[aware.to_pydatetime()]],
+            [{1}],
+        ):
+            with self.subTest(values):
+                self.assertRaisesRegex(Refused, "column 'v' would arrive as", Socket("functions.echo"), blob(pd.DataFrame({"n": 1, "v": values})))
+        self.assertRaisesRegex(Refused, "the index would arrive as", Socket("functions.echo"), blob(pd.Series([1, 2], ["a", b"b"])))
+        self.assertRaisesRegex(Refused, "could not read the table back", Socket("functions.echo"), blob(pd.Series([[1]], dtype=pd.ArrowDtype(pa.list_(pa.int64())))))
+        dated = pd.DataFrame({"n": [1]})
+        dated.attrs = {"read": naive}
+        self.assertRaisesRegex(Refused, "its attrs", Socket("functions.echo"), blob(dated))
 
     def test_a_binary_task_needs_no_blob_calls(self):
         for value in GRID, LARGE_GRID, FRAME["count"], LARGE_FRAME[["count"]]:
