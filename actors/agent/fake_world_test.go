@@ -231,9 +231,13 @@ func (w *fakeWorker) lend(events func(...Event)) (reason string) {
 		}
 	}
 	events(Wants{})
-	<-w.turn
-	count(1)
-	return ""
+	defer count(1)
+	select {
+	case <-w.turn:
+		return ""
+	case <-w.kill:
+		return "signal: killed"
+	}
 }
 
 func (w *fakeWorker) Send(works ...Work) error {

@@ -89,7 +89,7 @@ func (s *slot) waitTimedOut(c actor.Context) {
 
 // leaveCPU runs after each message. It releases the CPU if nothing is running.
 func (s *slot) leaveCPU(c actor.Context) {
-	if s.lent && (s.fed == 0 || s.generation == 0) {
+	if s.lent && (s.fed == 0 || s.generation == 0 || s.dismissing) {
 		s.unlend(c)
 	}
 	if !s.onCPU || s.fed > 0 || s.ending || s.dismissing {

@@ -50,7 +50,7 @@ func (s *slot) resume(c actor.Context) {
 
 // wake sends the responses that the worker is waiting for. Each request needs exactly one.
 func (s *slot) wake(c actor.Context) {
-	if s.generation != 0 {
+	if s.generation != 0 && !s.dismissing {
 		if s.wanting {
 			c.Send(s.owner, &resume{s.generation})
 		}

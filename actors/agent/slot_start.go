@@ -7,6 +7,9 @@ func (s *slot) proves() bool { return s.key.number == 0 && !s.job.proven && !s.p
 
 // start starts a worker, unless it can take one over.
 func (s *slot) start(c actor.Context) {
+	if s.dismissing {
+		return
+	}
 	s.resting, s.surplus = false, false
 	if s.takeOver(c) {
 		return

@@ -357,6 +357,30 @@ func TestPanicInASlotFromAnotherNode(t *testing.T) {
 	})
 }
 
+func TestSlotRecoversFromPanicWhileItsCallWaitsForCPU(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		w.place("c1", on(3))
+		run := func(function string) {
+			before := len(w.workers[lead1].runs())
+			w.partition.run(function, 1)
+			w.until(function+" starts", time.Second, func() bool { return len(w.workers[lead1].runs()) > before })
+		}
+		run("wait for another")
+		slots := w.partition.all()
+		name := slots[slices.IndexFunc(slots, func(s fakeSlot) bool { return len(s.leases) > 0 })].name
+		run("50ms")
+		run("10s") // takes the CPU just before the first call asks for it
+		time.Sleep(time.Second)
+		if _, err := w.system.Ask(lead1, name, &messages.Panic{Reason: "for show"}, time.Second); err == nil {
+			t.Fatal("the slot did not panic")
+		}
+		w.until("the other calls finish", time.Minute, w.finished(2))
+		w.until("the slot takes calls again", time.Minute, func() bool {
+			return slices.ContainsFunc(w.partition.all(), func(s fakeSlot) bool { return s.name == name && s.window > 0 })
+		})
+	})
+}
+
 func TestPanicInAnIdleSlotCostsNothing(t *testing.T) {
 	inWorld(t, 1, 1, func(t *testing.T, w *world) {
 		w.place("c1", on(1))

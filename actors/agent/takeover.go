@@ -79,7 +79,7 @@ func (s *slot) takeOver(c actor.Context) bool {
 
 // workerTaken leaves the slot without a worker.
 func (s *slot) workerTaken(c actor.Context) {
-	if s.generation != 0 && s.held.lost() && !s.stopping {
+	if s.generation != 0 && !s.dismissing && s.held.lost() && !s.stopping {
 		s.resting = true
 		s.dismiss(c)
 	}
