@@ -61,6 +61,10 @@ func (s *strategy) HandleFailure(_ *actor.ActorSystem, supervisor actor.Supervis
 // PanicText is the log message for a panic in an actor. The simulator recognizes a panic by it.
 const PanicText = "actor panicked"
 
+// InvalidTransitionText is the log message for a change of state that an actor's table of
+// transitions does not allow. The actor continues, but the message fails a test or a simulation.
+const InvalidTransitionText = "invalid state transition"
+
 // Answering makes an actor answer a request whose handling panics; the library
 // leaves whoever asked without a word. The panic goes on to the supervisor.
 func (s *System) Answering() actor.PropsOption {

@@ -23,7 +23,7 @@ var (
 
 // checkExits wants no node to end by itself, but for one whose disk fails or was
 // damaged, one that was removed, and one that is an older release than its network
-// takes; those must name it.
+// takes; those must name it. It also reports the panics and invalid state transitions of actors.
 func checkExits(h History) (out []Violation) {
 	type state struct {
 		sick, damaged, removed, older bool
@@ -55,7 +55,7 @@ func checkExits(h History) (out []Violation) {
 			s.removed && says(e.Line, saysRemoved) || s.older && says(e.Line, saysOutdated)):
 			s.named = true
 		case word == "exited" && s.named:
-		case word == "exited" || word == "failed" || word == "panicked":
+		case word == "exited" || word == "failed" || word == "panicked" || word == "invalid-transition":
 			out = append(out, Violation{promiseRuns, e.At, fmt.Sprintf("%s, boot %d: %s", e.Machine, e.Boot, e.Line)})
 		}
 	}

@@ -74,6 +74,7 @@ func TestWhoEndsMustSayWhy(t *testing.T) {
 	}{
 		"for no reason":            {[]string{"booted", "exited"}, 1},
 		"its disk fails":           {[]string{"booted", "disk fails", "failed write /data/x: I/O error", "exited"}, 0},
+		"an invalid transition":    {[]string{"booted", "invalid-transition slot's CPU"}, 1},
 		"it does not say so":       {[]string{"booted", "disk fails", "failed nobody knows", "exited"}, 2},
 		"the disk works again":     {[]string{"booted", "disk fails", "booted", "failed write /data/x: I/O error", "exited"}, 2},
 		"its disk is damaged":      {[]string{"booted", "rotten data/x", "booted", "failed stored data is damaged", "exited"}, 0},

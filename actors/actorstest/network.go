@@ -63,7 +63,8 @@ func (n *Network) Set(change func()) {
 	change()
 }
 
-// System starts an actor system that is attached to the network and logs to t.
+// System starts an actor system that is attached to the network and logs to t. The test fails
+// if an actor logs an invalid state transition.
 func (n *Network) System(t *testing.T, id messages.NodeID) *actors.System {
 	s := actors.NewSystem(id, n.Link(id), slog.New(slog.NewTextHandler(testWriter{t}, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	n.mu.Lock()
@@ -78,6 +79,10 @@ func (n *Network) System(t *testing.T, id messages.NodeID) *actors.System {
 type testWriter struct{ t *testing.T }
 
 func (w testWriter) Write(b []byte) (int, error) {
-	w.t.Log(strings.TrimSpace(string(b)))
+	if line := strings.TrimSpace(string(b)); strings.Contains(line, actors.InvalidTransitionText) {
+		w.t.Error(line)
+	} else {
+		w.t.Log(line)
+	}
 	return len(b), nil
 }

@@ -61,7 +61,7 @@ func (s *slot) confirmed(c actor.Context, m *confirmed) {
 	}
 	s.fence.confirmed = m.sent
 	switch {
-	case s.generation == 0 || s.dismissing:
+	case !s.worker.isUp():
 	case s.fed > 0 && s.queue[0].start.Order <= s.fence.lapsed:
 		s.end(c, replaced, 0)
 	default:

@@ -193,7 +193,7 @@ func (s *slot) isStreaming(t *itemStream) bool {
 
 // itemsBlocked lends the CPU of a blocked generator. The target may need it to make progress.
 func (s *slot) itemsBlocked(c actor.Context, m *itemsBlocked) {
-	if s.isStreaming(m.stream) && s.onCPU {
+	if s.isStreaming(m.stream) && s.cpu.isHeld() {
 		s.lendCPU(c)
 	}
 }

@@ -120,7 +120,7 @@ func (s *slot) reachedLimit() bool {
 
 // recycle replaces a worker that has reached a limit. It does so only between calls.
 func (s *slot) recycle(c actor.Context) {
-	if s.owner != nil && s.generation != 0 && s.fed == 0 && !s.stopping && !s.ending && !s.dismissing && s.reachedLimit() {
-		s.dismiss(c)
+	if s.worker == workerReady && s.fed == 0 && !s.stopping && s.reachedLimit() {
+		s.dismiss(c, onReplace)
 	}
 }

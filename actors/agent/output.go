@@ -19,7 +19,7 @@ func (a *agent) printed(c actor.Context, q *messages.PrintedQuery) {
 }
 
 func (s *slot) printed(c actor.Context) {
-	if s.owner == nil {
+	if !s.worker.hasOwner() {
 		c.Respond(&messages.PrintedAnswer{})
 		return
 	}

@@ -21,9 +21,9 @@ type waitTimedOut struct{}
 
 // hasCPU reports whether the slot may run calls now. If not, the slot is queued.
 func (s *slot) hasCPU(c actor.Context) bool {
-	if s.onCPU {
-		if s.expecting {
-			s.expecting = false
+	if s.cpu.isHeld() {
+		if s.cpu.isExpecting() {
+			s.moveCPU(onStopExpecting)
 			s.queueing.Disarm()
 		}
 		return true
@@ -36,7 +36,7 @@ func (s *slot) hasCPU(c actor.Context) bool {
 		s.served()
 		return true
 	}
-	s.inLine = true
+	s.moveCPU(onQueue)
 	if len(s.queue) > 0 {
 		s.queueing.Arm(s.system, c.Self(), time.Now().Add(cpuWaitTimeout), &waitTimedOut{})
 	}
@@ -45,16 +45,20 @@ func (s *slot) hasCPU(c actor.Context) bool {
 
 // served records that the slot has a CPU.
 func (s *slot) served() {
-	s.onCPU, s.inLine, s.starved = true, false, s.starved && plant.On(plant.CreditShut)
+	s.creditShut = s.isStarved() && plant.On(plant.CreditShut)
+	s.moveCPU(onAcquire)
 	s.queueing.Disarm()
 }
+
+// isStarved reports whether the slot leaves its calls to other nodes because it gets no CPU.
+func (s *slot) isStarved() bool { return s.cpu == cpuStarved || s.creditShut }
 
 // hasReservedCPU reports whether the slot has a reserved CPU.
 func (s *slot) hasReservedCPU() bool { return s.key.number < s.job.kept }
 
 // takeReservedCPU acquires the slot's reserved CPU, even if there are no calls.
 func (s *slot) takeReservedCPU(c actor.Context) {
-	if s.hasReservedCPU() && !s.job.echo && !s.lent {
+	if s.hasReservedCPU() && !s.job.echo && !s.cpu.isLent() {
 		s.hasCPU(c)
 	}
 }
@@ -64,12 +68,13 @@ func (s *slot) onCPUGiven(c actor.Context) {
 	if !s.cpus.isBusy(s.claim) {
 		return // the slot has released it since
 	}
-	if s.returning {
+	if s.cpu == cpuReturning {
 		s.resume(c)
 		return
 	}
 	s.served()
-	if s.expecting = len(s.queue) == 0; s.expecting {
+	if len(s.queue) == 0 {
+		s.moveCPU(onExpect)
 		s.queueing.Arm(s.system, c.Self(), time.Now().Add(anticipationTimeout), &waitTimedOut{})
 	}
 	s.grant(c)
@@ -78,33 +83,34 @@ func (s *slot) onCPUGiven(c actor.Context) {
 
 // waitTimedOut closes the slot's window and releases its calls to other nodes. The slot stays queued.
 func (s *slot) waitTimedOut(c actor.Context) {
-	if s.expecting {
-		s.expecting, s.nextIn = false, 0
+	if s.cpu.isExpecting() {
+		s.moveCPU(onStopExpecting)
+		s.nextIn = 0
 	}
-	if s.inLine && s.fed == 0 && len(s.queue) > 0 {
-		s.starved = true
+	if s.cpu.isQueued() && s.fed == 0 && len(s.queue) > 0 {
+		s.moveCPU(onStarve)
 		s.grant(c)
 	}
 }
 
 // leaveCPU runs after each message. It releases the CPU if nothing is running.
 func (s *slot) leaveCPU(c actor.Context) {
-	if s.lent && (s.fed == 0 || s.generation == 0 || s.dismissing) {
+	if s.cpu.isLent() && (s.fed == 0 || !s.worker.isUp()) {
 		s.unlend(c)
 	}
-	if !s.onCPU || s.fed > 0 || s.ending || s.dismissing {
+	if !s.cpu.isHeld() || s.fed > 0 || s.worker.isLeaving() {
 		return
 	}
 	switch {
-	case s.expecting:
-	case len(s.queue) == 0 && !s.passing && s.nextIn > 0 && s.wanted() > 0 && s.cpus.anticipates(s.claim):
-		s.expecting = true
+	case s.cpu.isExpecting():
+	case len(s.queue) == 0 && s.cpu == cpuHeld && s.nextIn > 0 && s.wanted() > 0 && s.cpus.anticipates(s.claim):
+		s.moveCPU(onExpect)
 		s.queueing.Arm(s.system, c.Self(), time.Now().Add(min(4*s.nextIn+anticipationTimeout/4, anticipationTimeout)), &waitTimedOut{})
 	case len(s.queue) == 0:
-		s.onCPU, s.passing = false, false
+		s.moveCPU(onRelease)
 		s.cpus.rest(s.claim)
-	case s.passing:
-		s.onCPU, s.passing = false, false
+	case s.cpu == cpuYielding:
+		s.moveCPU(onRelease)
 		s.cpus.leave(s.claim)
 		s.feed(c)
 	}
@@ -126,8 +132,8 @@ func (s *slot) recordCallGap() {
 // yieldCPU yields the CPU when it is a queued slot's turn. The slot starts no more calls, and recalls
 // those that the worker has not started.
 func (s *slot) yieldCPU(c actor.Context) {
-	if s.onCPU && !s.passing && s.cpus.mustYield(s.claim) {
-		s.passing = true
+	if s.cpu.isHeld() && !s.cpu.isYielding() && s.cpus.mustYield(s.claim) {
+		s.moveCPU(onYield)
 		if s.fed > 0 {
 			s.recall(c)
 		}
@@ -137,14 +143,13 @@ func (s *slot) yieldCPU(c actor.Context) {
 // endWorker stops the idle worker. The window stays open, and the next call starts a new worker.
 func (s *slot) endWorker(c actor.Context) {
 	switch {
-	case s.owner == nil || s.dismissing || s.lacks != "":
-	case s.onCPU || s.fed > 0 || s.stopping || s.hasReservedCPU() || s.cpus.isBusy(s.claim):
+	case s.worker == workerNone || s.worker.isDismissed() || s.lacks != "":
+	case s.cpu.isHeld() || s.fed > 0 || s.stopping || s.hasReservedCPU() || s.cpus.isBusy(s.claim):
 		s.cpus.cancelEviction(s.claim) // the worker is busy again
 	case s.proves():
 		// Its replacement would start immediately and evict another slot's first worker, endlessly.
-		s.surplus = true
+		s.moveWorker(onEvictEarly)
 	default:
-		s.resting = true
-		s.dismiss(c)
+		s.dismiss(c, onRetire)
 	}
 }

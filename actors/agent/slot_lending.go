@@ -7,7 +7,7 @@ import "github.com/asynkron/protoactor-go/actor"
 
 // lend handles a call that waits for another.
 func (s *slot) lend(c actor.Context, m *lends) {
-	if m.generation != s.generation || !s.onCPU || s.fed == 0 {
+	if m.generation != s.generation || !s.cpu.isHeld() || s.fed == 0 {
 		return
 	}
 	if s.lendCPU(c) {
@@ -19,7 +19,7 @@ func (s *slot) lend(c actor.Context, m *lends) {
 // waiting. It recalls the calls queued behind the running one, which would otherwise start without
 // a CPU or wait for a long time.
 func (s *slot) lendCPU(c actor.Context) (allWait bool) {
-	s.lent, s.onCPU, s.passing = true, false, false
+	s.moveCPU(onLend)
 	s.overrun = s.queue[0]
 	s.recall(c)
 	s.grant(c)
@@ -37,20 +37,24 @@ func (s *slot) takeBack(c actor.Context, m *wantsCPU) {
 
 // reclaimCPU resumes the running call as soon as a CPU is available.
 func (s *slot) reclaimCPU(c actor.Context) {
-	if s.returning = true; !s.lent || s.fed == 0 || s.cpus.take(s.claim, s.queue[0].call) {
+	if !s.cpu.isLent() {
+		s.wake(c)
+		return
+	}
+	s.moveCPU(onReclaim)
+	if s.fed == 0 || s.cpus.take(s.claim, s.queue[0].call) {
 		s.resume(c)
 	}
 }
 
 func (s *slot) resume(c actor.Context) {
-	s.onCPU = s.onCPU || s.lent
-	s.lent, s.returning = false, false
+	s.moveCPU(onResume)
 	s.wake(c)
 }
 
 // wake sends the responses that the worker is waiting for. Each request needs exactly one.
 func (s *slot) wake(c actor.Context) {
-	if s.generation != 0 && !s.dismissing {
+	if s.worker.isUp() {
 		if s.wanting {
 			c.Send(s.owner, &resume{s.generation})
 		}
@@ -63,10 +67,10 @@ func (s *slot) wake(c actor.Context) {
 
 // unlend ends a loan. The running call can complete while its CPU is lent.
 func (s *slot) unlend(c actor.Context) {
-	if !s.lent {
+	if !s.cpu.isLent() {
 		return
 	}
 	s.wake(c)
-	s.lent, s.returning = false, false
+	s.moveCPU(onRelease)
 	s.cpus.leave(s.claim)
 }

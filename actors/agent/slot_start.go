@@ -7,10 +7,9 @@ func (s *slot) proves() bool { return s.key.number == 0 && !s.job.proven && !s.p
 
 // start starts a worker, unless it can take one over.
 func (s *slot) start(c actor.Context) {
-	if s.dismissing {
+	if s.worker == workerDetached {
 		return
 	}
-	s.resting, s.surplus = false, false
 	if s.takeOver(c) {
 		return
 	}
@@ -28,4 +27,5 @@ func (s *slot) own(c actor.Context, workers Workers, moved *workerHandle) {
 		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self, number: number, moved: moved}
 	}
 	s.owner = c.SpawnPrefix(actor.PropsFromProducer(o, s.system.OnPool()), "worker")
+	s.moveWorker(onSpawn)
 }

@@ -78,8 +78,8 @@ func (s *slot) proceed(c actor.Context) {
 		s.patience.Arm(s.system, c.Self(), time.Now().Add(stepPatience), &graceOver{})
 		return
 	}
-	if s.owner != nil {
-		s.dismiss(c)
+	if s.worker.hasOwner() {
+		s.dismiss(c, onReplace)
 		return
 	}
 	s.leave(c)

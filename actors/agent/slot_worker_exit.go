@@ -9,7 +9,7 @@ import (
 )
 
 func (s *slot) end(c actor.Context, why cause, grace time.Duration) {
-	s.ending = true
+	s.moveWorker(onEnd)
 	c.Send(s.owner, &end{s.generation, why, grace})
 }
 
@@ -19,7 +19,8 @@ func (s *slot) lost(c actor.Context, m *gone) {
 		return
 	}
 	started := s.generation == m.generation
-	s.generation, s.ending = 0, false
+	s.moveWorker(onExit)
+	s.generation = 0
 	s.setLacks("")
 	s.takeSuccessor().drop()
 	s.system.Log.Debug("worker exited", "actor", c.Self().Id, "reason", m.exit.Reason)

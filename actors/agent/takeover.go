@@ -62,7 +62,7 @@ func (n *nodeScheduler) offersOwnProcess(c *claim, j *job) bool {
 
 // takeOver reports whether the slot got another slot's worker for its waiting call.
 func (s *slot) takeOver(c actor.Context) bool {
-	if len(s.queue) == 0 || !s.onCPU || s.successor != nil || s.proves() {
+	if len(s.queue) == 0 || !s.cpu.isHeld() || s.successor != nil || s.proves() {
 		return false
 	}
 	h, donor := s.cpus.takeOver(s.claim, s.job)
@@ -79,9 +79,8 @@ func (s *slot) takeOver(c actor.Context) bool {
 
 // workerTaken leaves the slot without a worker.
 func (s *slot) workerTaken(c actor.Context) {
-	if s.generation != 0 && !s.dismissing && s.held.lost() && !s.stopping {
-		s.resting = true
-		s.dismiss(c)
+	if s.worker.isUp() && s.held.lost() && !s.stopping {
+		s.dismiss(c, onRetire)
 	}
 }
 
