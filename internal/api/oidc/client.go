@@ -150,15 +150,7 @@ func (c *Client) verify(ctx context.Context, s *messages.OIDCSettings, p *gooidc
 	who := Identity{Subject: token.Subject}
 	who.Username, _ = claims["preferred_username"].(string)
 	who.Email, _ = claims["email"].(string)
-	groups, isList := claims[groupsClaim].([]any)
-	if !isList { // some providers send a single group as a string
-		groups = []any{claims[groupsClaim]}
-	}
-	for _, group := range groups {
-		if name, ok := group.(string); ok {
-			who.Groups = append(who.Groups, name)
-		}
-	}
+	who.Groups = groupsOf(claims, groupsClaim)
 	return who, nil
 }
 
