@@ -82,6 +82,12 @@ def stripe(body, key="first", age=0):
 
 
 class Local(unittest.TestCase):
+    def test_a_repeated_field_keeps_all_its_values(self):
+        request = Request("size=s&name=&size=m", query="size=s&name=&size=m")
+        for fields in (request.form(), request.query):
+            self.assertEqual((fields.getlist("size"), fields.getlist("name"), fields.getlist("other")), (["s", "m"], [""], []))
+            self.assertEqual(json.dumps(fields), '{"size": "m", "name": ""}')
+
     def test_a_test_passes_a_request_and_gets_the_response(self):
         @task(retries=1)
         @webhook(verify="github", secret="a", timelimit=5)

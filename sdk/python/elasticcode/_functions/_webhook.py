@@ -35,13 +35,29 @@ class _Headers(Mapping[str, str]):
         return repr(self._values)
 
 
+class Fields(dict[str, str]):
+    """The fields of a form or a query. It is a `dict`, in which a repeated name has its last value."""
+
+    _pairs: Sequence[tuple[str, str]] = ()
+
+    @classmethod
+    def _parse(cls, text: str) -> Fields:
+        fields = cls(pairs := parse_qsl(text, keep_blank_values=True))
+        fields._pairs = pairs
+        return fields
+
+    def getlist(self, name: str) -> list[str]:
+        """Returns all values that were sent for a name, in order. The list is empty if there were none."""
+        return [value for key, value in self._pairs if key == name]
+
+
 class Request:
     """The HTTP request that a `@webhook` function receives. A test can create one and pass it to the function."""
 
     def __init__(self, body: bytes | str = b"", *, method: str = "POST", path: str = "", query: str = "", headers: Mapping[str, str] | None = None) -> None:
         self.method: str = method  # the HTTP method, such as `"POST"`
         self.path: str = path  # the path, starting with `/_hooks/`
-        self.query: dict[str, str] = dict(parse_qsl(query, keep_blank_values=True))  # the query parameters; a repeated name has its last value
+        self.query: Fields = Fields._parse(query)  # the query parameters, in the same form as `form()` returns
         self.headers: Mapping[str, str] = _Headers(headers or {})  # the headers, without `Authorization` and `Cookie`; names can be in any case
         self.body: bytes = body.encode() if isinstance(body, str) else body  # the exact bytes that were sent
 
@@ -49,11 +65,13 @@ class Request:
         """Parses the body as JSON. Raises `ValueError` if it is not JSON."""
         return json.loads(self.body)
 
-    def form(self) -> dict[str, str]:
-        """Parses the body as a URL-encoded form. A repeated name has its last value."""
+    def form(self) -> Fields:
+        """Parses the body as a URL-encoded form, and returns a `dict`. A repeated name has its last value, and
+        `getlist(name)` returns all its values.
+        """
         if self.headers.get("content-type", "").startswith("multipart/"):
             raise ValueError("form() reads only URL-encoded forms, but the body is multipart")
-        return dict(parse_qsl(self.body.decode(errors="replace"), keep_blank_values=True))
+        return Fields._parse(self.body.decode(errors="replace"))
 
     def __repr__(self) -> str:
         return f"<Request {self.method} {self.path}, {len(self.body)} bytes>"
