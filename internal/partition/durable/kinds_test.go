@@ -3,6 +3,7 @@ package durable_test
 import (
 	"testing"
 
+	"github.com/elasticcode/flow/internal/partition"
 	. "github.com/elasticcode/flow/internal/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
 )
@@ -51,6 +52,15 @@ func TestPinnedStepHasTheKindOfItsCode(t *testing.T) {
 	w.Socket("A", durably)
 	w.deploy("c2")
 	w.wantRuns(Starts(w.Ok(first))[0], "c1", messages.FunctionKind_FUNCTION_PLAIN)
+}
+
+func TestQueuedGeneratorOfABatchReportsItsKind(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) { c.Kind = messages.FunctionKind_FUNCTION_GENERATOR })
+	w.Do(BatchOf("A", "rows", 3))
+	call, _ := partition.GetCall(w.State, ID("rows").At(2), false, w.Now)
+	want(t, "state", call.GetState(), messages.CallState_QUEUED)
+	want(t, "kind", call.GetKind(), messages.FunctionKind_FUNCTION_GENERATOR)
 }
 
 func TestWaitingCallTakesTheKindOfNewCode(t *testing.T) {
