@@ -49,6 +49,13 @@ test('both entry points export everything that is declared', async () => {
   assert.deepEqual(named, whole);
 });
 
+test('an undefined argument before another argument is rejected', async (t) => {
+  const node = await fakeNode(t, accept);
+  const { total } = sdk.connect(node.address).module('m');
+  await assert.rejects(async () => total.enqueue(100, undefined, 2), /argument 2 is undefined/);
+  assert.equal(node.requests.length, 0);
+});
+
 test('calls of one tick share a request, in batches that keep their order', async (t) => {
   const node = await fakeNode(t, accept);
   const { a, b } = sdk.connect(node.address).module('m');
