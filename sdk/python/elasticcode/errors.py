@@ -220,4 +220,7 @@ def _both(cls: Any) -> Any:
         except Exception:  # it relies on state that __init__ would have set, as in urllib's HTTPError
             raise AttributeError(f"{cls.__name__!r} object has no attribute {name!r}") from None
 
-    return type(cls.__name__, (RemoteError, cls), {"__module__": cls.__module__, "__doc__": cls.__doc__, "__getattr__": __getattr__})
+    members = {"__module__": cls.__module__, "__doc__": cls.__doc__, "__getattr__": __getattr__}
+    if cls.__hash__ is None or hasattr(cls, "__dataclass_fields__"):  # it may be frozen, or compare fields that were not sent
+        members.update(__eq__=object.__eq__, __hash__=object.__hash__, __setattr__=Exception.__setattr__)
+    return type(cls.__name__, (RemoteError, cls), members)

@@ -1,6 +1,7 @@
 """A rebuilt exception keeps what callers look at, and can always be logged."""
 
 import builtins
+import dataclasses
 import importlib
 import io
 import json
@@ -31,6 +32,26 @@ class NeedsItsInit(ValueError):
         return len(self.items)
 
 
+@dataclasses.dataclass
+class OutOfStock(Exception):
+    article: str
+    others: list
+
+
+@dataclasses.dataclass(frozen=True)
+class Declined(Exception):
+    article: str
+    others: list
+
+
+class Compared(Exception):
+    def __init__(self, article, others):
+        self.article = article
+
+    def __eq__(self, other):
+        return self.article == other.article
+
+
 class Exceptions(unittest.TestCase):
     def assert_printable(self, error):
         self.assertIn(error.message, str(error))
@@ -52,6 +73,15 @@ class Exceptions(unittest.TestCase):
                 for copy in (error, pickle.loads(pickle.dumps(error))):
                     self.assertEqual([getattr(copy, name) for name in names], [getattr(original, name) for name in names])
                 self.assert_printable(error)
+
+    def test_a_class_without_a_hash_or_setters_is_rebuilt(self):
+        for cls in (OutOfStock, Declined, Compared):
+            with self.subTest(cls.__name__):
+                error = remote_error({"type": f"{cls.__module__}.{cls.__name__}", "attributes": '{"article": "lamp"}'})
+                self.assertIsInstance(error, cls)
+                self.assertEqual(error.article, "lamp")
+                self.assert_printable(error)
+        self.assertEqual(rebuilt(OutOfStock(article="lamp", others=[])).article, "lamp")
 
     def test_an_attribute_does_not_replace_a_field_of_remote_error(self):
         error = remote_error({"type": "ValueError", "message": "no", "attributes": '{"message": 1, "call": 2, "__class__": 3}'}, {"id": "c"})
