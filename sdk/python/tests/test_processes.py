@@ -71,9 +71,23 @@ class Processes(WithFakeNode):
             with _mux.current().lock: first, _ = f.submit(0), Socket("g").submit("bad")
             first.id, f.submit(1)
         """
-        for action in ("sys.exit(1)", "1 / 0", "Socket('alert').submit(1).get()"):
+        for action in ("sys.exit(1)", "1 / 0"):
             self.node.calls.clear()
             self.assertIn("could not submit a call to socket g", self.check(program % action, [0, 1]).stderr)
+
+    def test_a_log_handler_can_wait_for_a_call_while_a_rejection_is_logged(self):
+        program = """
+            import logging
+            def emit(record):
+                if record.name == "root":  # this thread holds the handler's lock
+                    Socket("g").submit("bad").exception()
+                print(f(0 if record.name == "root" else 1))
+            handler = logging.Handler(logging.ERROR)
+            handler.emit = emit
+            logging.getLogger().addHandler(handler)
+            logging.error("first")
+        """
+        self.assertEqual(self.check(program, [0, 1]).stdout.split(), ["0", "1"])
 
     def test_background_threads_import_nothing(self):
         """A child that is forked during an import would wait forever for the module's lock."""

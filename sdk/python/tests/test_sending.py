@@ -316,6 +316,9 @@ class Submit(WithFakeNode):
             results = [f.options(key=f"k{n}").submit("bad") for n in range(50)]
             for result in results:
                 result.exception(WAIT)
+            written = threading.Event()
+            _mux.current().call_back(written.set)  # the same thread writes the lines
+            self.assertTrue(written.wait(WAIT))
             self.assertEqual(lines, ["could not submit a call to socket f (key k0): bad argument"])
         self.assertEqual(lines[1:], ["could not submit 49 calls to socket f (last key k49): bad argument"])
 

@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 from collections import deque
+from typing import Callable
 
 from ..errors import FlowError
 from ._group import Group
@@ -15,11 +16,12 @@ from ._group import Group
 _MAX_UNREAD = 10_000  # errors kept for each owner; further ones are only logged
 _MAX_OWNERS = 10_000  # an interrupted attempt never collects its errors
 _LOG_INTERVAL = 1.0  # seconds between two log lines for one socket
+_WRITE_TIMEOUT = 1.0  # seconds to wait for another thread's log lines; its handler may be waiting for this thread
 
 logger = logging.getLogger("elasticcode")
 
 
-def log(level: int, message: str, *args: object, exc_info: bool = False) -> None:
+def log(level: int, message: str, *args: object, exc_info: bool | BaseException = False) -> None:
     """Logs a line. A handler that raises or exits must not end a thread that unsent calls depend on."""
     try:
         logger.log(level, message, *args, exc_info=exc_info, stacklevel=2)
@@ -29,7 +31,11 @@ def log(level: int, message: str, *args: object, exc_info: bool = False) -> None
 
 
 class Failures:
-    def __init__(self) -> None:
+    def __init__(self, defer: Callable[[Callable[[], object]], object]) -> None:
+        """defer runs a function on another thread. A log handler may wait for the I/O thread, so that must not log."""
+        self._defer = defer
+        self._lines: deque[tuple[str, tuple[object, ...]]] = deque()  # due, but not written yet
+        self._writing = threading.RLock()
         self.repeats: dict[str, tuple[int, str, FlowError]] = {}  # by target: calls not logged yet, and the last key and error
         self._logged: dict[str, float] = {}  # by target: when its last line was logged
         self._unread: dict[str, deque[FlowError]] = {}  # by owner
@@ -50,19 +56,39 @@ class Failures:
         self.log()
 
     def log(self, *, everything: bool = False) -> None:
-        """Logs the failures of each target whose last line is at least a second old."""
-        if not self.repeats:
-            return
+        """Logs the failures of each target whose last line is at least a second old, on another thread.
+
+        With everything, it logs all failures on this thread.
+        """
+        due = bool(self.repeats) and self._collect(everything)
+        if everything:
+            self._write()
+        elif due:
+            self._defer(self._write)
+
+    def _collect(self, everything: bool) -> bool:
+        """Queues the lines that are due, and reports whether there were any."""
         now = time.monotonic()
         with self._lock:
             self._logged = {target: at for target, at in self._logged.items() if now - at < _LOG_INTERVAL}
             due = {target: self.repeats.pop(target) for target in list(self.repeats) if everything or target not in self._logged}
             self._logged.update(dict.fromkeys(due, now))
-        for target, (calls, key, error) in due.items():
-            if calls == 1:
-                log(logging.ERROR, "could not submit a call to %s (key %s): %s", target, key, error)
-            else:
-                log(logging.ERROR, "could not submit %d calls to %s (last key %s): %s", calls, target, key, error)
+            for target, (calls, key, error) in due.items():
+                if calls == 1:
+                    self._lines.append(("could not submit a call to %s (key %s): %s", (target, key, error)))
+                else:
+                    self._lines.append(("could not submit %d calls to %s (last key %s): %s", (calls, target, key, error)))
+        return bool(due)
+
+    def _write(self) -> None:
+        if not self._writing.acquire(timeout=_WRITE_TIMEOUT):
+            return  # the other thread writes all lines
+        try:
+            while self._lines:
+                message, args = self._lines.popleft()
+                log(logging.ERROR, message, *args)
+        finally:
+            self._writing.release()
 
     def take(self, owner: str, *, forget_others: bool = False) -> FlowError | None:
         """Returns an owner's first unread error, and marks it as read."""

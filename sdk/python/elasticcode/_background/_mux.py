@@ -14,6 +14,7 @@ import sys
 import threading
 import time
 from collections.abc import Mapping
+from functools import partial
 from typing import Any, Callable
 
 from .._transport import _client
@@ -48,7 +49,7 @@ class Signal:
 class Mux:
     def __init__(self) -> None:
         self.lock = threading.RLock()  # reentrant, since signal handlers and finalizers may submit calls
-        self.failures = Failures()
+        self.failures = Failures(self.call_back)
         self.waits = Waits(self.lock)
         self.outbox = Outbox(self, self.lock, self.failures, self.waits.add)
         self.threadless = False  # the I/O thread could not start, so waiting threads run the loop
@@ -84,9 +85,9 @@ class Mux:
             self.waits.send(loop)
             self.failures.log()
             loop.turn(timeout)
-        except Exception:  # every waiter depends on this thread
+        except Exception as error:  # every waiter depends on this thread
             if not loop.closed:
-                log(logging.ERROR, "unexpected error in the I/O thread", exc_info=True)
+                self.call_back(partial(log, logging.ERROR, "unexpected error in the I/O thread", exc_info=error))
                 time.sleep(0.1)
 
     def drive(self, timeout: float) -> None:
@@ -100,9 +101,7 @@ class Mux:
     def block(self, signal: Signal, timeout: float | None) -> bool:
         """Waits for a signal, and reports whether it came in time."""
         if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
-            raise Refused(
-                "cannot wait for a result inside a log handler or finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting"
-            )
+            raise Refused("cannot wait for a result inside a finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting")
         if not self.threadless:
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
