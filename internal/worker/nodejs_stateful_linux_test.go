@@ -90,6 +90,8 @@ exports.Cart = class Cart {
 		want         string
 	}{
 		{readonly, "show", "", nil, `OK {"items":{},"owner":"nobody"}`},
+		{plain, "show", "", nil, `OK {"items":{},"owner":"nobody"} state={"items":{},"owner":"nobody"}`}, // the constructor's values
+		{plain, "show", "", nil, `OK {"items":{},"owner":"nobody"}`},
 		{plain, "add", "", []string{`"tea"`}, `OK ["ada",1] state={"items":{"tea":1},"owner":"nobody"}`},
 		{plain, "add", "", []string{`n=2`, `sku="tea"`}, `OK ["ada",2] state={"items":{"tea":3},"owner":"nobody"}`},
 		{plain, "fail", "", nil, `EXCEPTION RangeError: no`},

@@ -372,7 +372,7 @@ func TestPythonActors(t *testing.T) {
 		return done
 	}
 	const ada = `"ada"`
-	wantSummary(t, call("calls", ada), `OK; [1,"list"]`)
+	wantSummary(t, call("calls", ada), `OK; [1,"list"]; state {"items":{},"pair":[1,2]}`) // the constructor's values
 	wantSummary(t, call("add", ada, "1.50"), `OK; 2; 1=shop.Stock.hold["1.50",1,{}]; state {"items":{"1.50":1},"pair":[1,2]}`)
 	wantSummary(t, call("add", "actor_id="+ada, "sku=1.50", "n=2"), `OK; 3; 1=shop.Stock.hold["1.50",2,{}]; state {"items":{"1.50":3},"pair":[1,2]}`)
 

@@ -26,6 +26,8 @@ class Activation {
     this.preset = [];
     this.preset = this.names().filter((name) => this.instance[name] !== undefined);
     this.defaults = this.state = this.encode();
+    /** Whether the stored state lacks a property that the constructor has set. */
+    this.hasInitial = false;
     this.tag = '';
   }
 
@@ -47,16 +49,20 @@ class Activation {
   /** Replaces the public properties with the stored state, and with the constructor's values for the rest. @param {Record<string, unknown>} [stored] */
   load(stored = {}) {
     const { instance } = this;
-    const state = this.preset.every((name) => Object.hasOwn(stored, name)) ? stored : { ...decode(this.defaults), ...stored };
+    this.hasInitial = !this.preset.every((name) => Object.hasOwn(stored, name));
+    const state = this.hasInitial ? { ...decode(this.defaults), ...stored } : stored;
     for (const name of this.names()) if (!Object.hasOwn(state, name)) delete instance[name];
     for (const [name, value] of Object.entries(state)) if (name[0] !== '_') Object.defineProperty(instance, name, { value, writable: true, enumerable: true, configurable: true });
     this.state = this.encode();
   }
 
-  /** Returns the new state, or "" if it is the one that was loaded. */
-  changed() {
+  /**
+   * Returns the new state, or "" if it is the one that was loaded.
+   * @param {boolean} initial whether values from the constructor count as a change until they are stored
+   */
+  changed(initial) {
     const state = this.encode();
-    return state === this.state ? '' : state;
+    return state === this.state && !(initial && this.hasInitial) ? '' : state;
   }
 }
 

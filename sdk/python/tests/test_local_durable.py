@@ -243,6 +243,88 @@ class Local(unittest.TestCase):
         )
         self.assertEqual(self.recorded, [])
 
+    def test_the_order_of_a_set_of_gathers_replays(self):
+        async def report():
+            done, _ = await asyncio.wait([asyncio.gather(asyncio.gather(record.submit(n)), record.submit(-n)) for n in range(1, 30)])
+            return await record.submit([group.result()[1] for group in done])
+
+        self.assertCountEqual(self.run_durable(report), range(-29, 0))
+
+    def test_a_function_that_catches_everything_is_still_stopped(self):
+        async def bare():
+            while True:
+                try:
+                    return await event("go")
+                except:  # noqa: E722
+                    continue
+
+        async def nested():
+            while True:
+                with contextlib.suppress(BaseException):
+                    try:
+                        return await event("go")
+                    finally:
+                        print("again")
+
+        async def threaded():
+            while True:
+                with contextlib.suppress(BaseException):
+                    return await asyncio.get_running_loop().run_in_executor(None, int)
+
+        tracer = sys.gettrace()
+        for function in (bare, nested):  # each check of a replay discards a suspended coroutine
+            self.assertEqual(self.run_durable(function, events={"go": "yes"}), "yes")
+        self.assertRaisesRegex(testing.Stalled, "cannot use threads", self.run_durable, threaded)
+        self.assertIs(sys.gettrace(), tracer)
+
+    def test_waiting_for_the_lock_of_another_call_stalls(self):
+        async def own():
+            limit = asyncio.Semaphore(1)
+
+            async def limited(n):
+                async with limit:
+                    return await record.submit(n)
+
+            return await asyncio.gather(limited(1), limited(2))
+
+        self.assertEqual(self.run_durable(own), [1, 2])
+        for shared in (asyncio.Semaphore(1), asyncio.Lock()):
+            asyncio.run(shared.acquire())
+
+            async def job(shared=shared):
+                async with shared:
+                    pass
+
+            message = f"py:{job.__code__.co_firstlineno + 1}: the function waits for an asyncio.{type(shared).__name__} that this call will never release"
+            self.assertRaisesRegex(testing.Stalled, message, self.run_durable, job)
+
+    def test_the_first_method_stores_what_the_constructor_sets(self):
+        tokens = iter(range(100))
+
+        @actor
+        class Session:
+            def __init__(self):
+                self.token = next(tokens)
+
+            def get(self):
+                return self.token
+
+            @readonly
+            def peek(self):
+                return self.token
+
+            def fail(self):
+                raise ValueError
+
+        with testing.local([Session]) as local:
+            session = Actor(Session, "a")
+            session.peek()
+            self.assertRaises(ValueError, session.fail)
+            self.assertIsNone(local.state(session))
+            token = session.get()
+            self.assertRaises(ValueError, session.fail)  # discards the instance
+            self.assertEqual((session.get(), local.state(session)), (token, {"token": token}))
+
     def test_blocking_io_is_reported(self):
         async def write(path):
             Path(__file__).read_bytes()

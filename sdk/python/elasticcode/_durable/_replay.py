@@ -24,7 +24,7 @@ from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, Transacti
 from ._turn_loop import Stall, TurnLoop
 
 if TYPE_CHECKING:
-    from collections.abc import Generator, Mapping
+    from collections.abc import Generator, Iterator, Mapping
     from contextlib import AbstractContextManager
     from types import FrameType
 
@@ -39,6 +39,7 @@ _MAX_TURN_BYTES = 256 << 10  # of the arguments that one turn sends
 _MAX_AWAITS = 256
 _MAX_SHOWN = 300  # characters of the arguments in a mismatch
 _FULL_REPLAYS = 64  # turns after which a check continues its last replay, so that long calls take linear time
+_ACQUIRES = (asyncio.Lock.acquire.__code__, asyncio.Semaphore.acquire.__code__)
 
 _sorted_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys=True, check_circular=False).encode
 
@@ -209,6 +210,8 @@ class Execution(Transaction):
             return self._end(members)
         if deadline := self._deadline():
             members.append(f'"deadline":{deadline}')
+        elif not (self._sent or self._open or self._waits):
+            self._check_locks()
         if self._waits:
             members.append('"awaits":' + dumps(list(islice(self._waits.values(), _MAX_AWAITS))))
         members.append('"line":' + dumps(self._line()))
@@ -372,7 +375,7 @@ class Execution(Transaction):
         return Ending("failed", _object(members), error=error)
 
     def _finish(self, members: list[str]) -> Ending:
-        state = None if self._activation is None or self.deleted else self._activation.changed()
+        state = None if self._activation is None or self.deleted else self._activation.changed(initial=self._continuation is None)
         of_actor = self.actor_changes(state)
         if self._continuation is None:
             check_result(self._value)
@@ -392,14 +395,26 @@ class Execution(Transaction):
         frames: list[tuple[FrameType, int]] = []
         if self._error is not None:
             frames = list(traceback.walk_tb(self._error.__traceback__))
-        awaited: Any = self._main.get_coro() if self._main is not None and not self._returned else None
-        while (frame := getattr(awaited, "cr_frame", None)) is not None:
-            frames.append((frame, frame.f_lineno))
-            awaited = awaited.cr_await
+        if self._main is not None and not self._returned:
+            frames += [(frame, frame.f_lineno) for frame in _awaiting(self._main)]
         for frame, number in reversed(frames):
             if name := self.loop.user_file(frame):
                 return f"{name}:{number}"
         return ""
+
+    def _check_locks(self) -> None:
+        """Stalls a call that has nothing else to wait for, if it waits for a lock. No turn would ever resume it."""
+        for task in self.loop.tasks:
+            line = os.path.basename(self.program.file)
+            for frame in _awaiting(task):
+                if name := self.loop.user_file(frame):
+                    line = f"{name}:{frame.f_lineno}"
+                elif frame.f_code in _ACQUIRES:
+                    raise Stall(
+                        "forbidden_io",
+                        f"turn {self.number}, {line}: the function waits for an asyncio.{type(frame.f_locals['self']).__name__} that this call will never release; "
+                        "durable calls cannot share one, so create it inside the function, or limit the calls with per= and concurrency=",
+                    )
 
     def _mismatch(self, line: str, reason: str) -> Stall:
         if self._error is not None:
@@ -489,6 +504,14 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
         if frame.f_globals.get("__name__", "").partition(".")[0] in ("importlib", "_frozen_importlib", "logging"):
             return  # an import happens once, and logs are not a result
     execution.loop.forbid(_AUDITED[event])
+
+
+def _awaiting(task: asyncio.Task[Any]) -> Iterator[FrameType]:
+    """Yields the frames of a suspended task, outermost first."""
+    awaited: Any = task.get_coro()
+    while (frame := getattr(awaited, "cr_frame", None)) is not None:
+        yield frame
+        awaited = awaited.cr_await
 
 
 def _resolve(future: asyncio.Future[Any]) -> None:

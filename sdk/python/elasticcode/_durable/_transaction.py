@@ -161,6 +161,7 @@ class Activation:
         defaults = self._public()
         self._names = defaults.keys()
         self._defaults = self.state = encode(defaults, "state")
+        self._has_initial = False  # the stored state lacks an attribute that the constructor has set
 
     def _public(self) -> dict[str, Any]:
         return {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
@@ -170,9 +171,10 @@ class Activation:
 
         known means that self.state is already the JSON of the stored state, which saves encoding it again.
         """
+        self._has_initial = not self._names <= (stored or {}).keys()
         if stored is None:
             stored = loads(self._defaults.decode())
-        elif not self._names <= stored.keys():
+        elif self._has_initial:
             stored, known = {**loads(self._defaults.decode()), **stored}, False
         attributes = vars(self.instance)
         for name in [*attributes]:
@@ -184,10 +186,13 @@ class Activation:
         if not known:
             self.state = self._encode(self._public(), "state")
 
-    def changed(self) -> bytes | None:
-        """Returns the new state, or None if it is the one that was loaded."""
+    def changed(self, initial: bool) -> bytes | None:
+        """Returns the new state, or None if it is the one that was loaded.
+
+        With initial, values from the constructor count as a change until they are stored, if they fit in a state.
+        """
         state = self._encode(self._public(), "state")
-        if state == self.state:
+        if state == self.state and not (initial and self._has_initial and len(state) <= MAX_STATE):
             return None
         self.state = bounded(state, "state")
         return state

@@ -25,6 +25,7 @@ else:
 
 _NEVER = 1e10  # seconds from which a timer never fires
 _MAX_CLOSES = 100  # attempts to close a coroutine that ignores GeneratorExit
+_MAX_CATCHES = 100  # times that a stopped function may catch its Stall or Discarded, before a trace function raises it
 _OWN = ("elasticcode.", "flow_runner.", __package__.rpartition(".")[0] + ".")  # prefixes of Flow's own packages
 _LIBRARIES = (os.path.dirname(os.__file__) + os.sep, "<frozen ")
 _user_files: dict[str, str] = {}  # base names by path, or "" for the files of libraries
@@ -85,6 +86,19 @@ class _Task(asyncio.Task):  # type: ignore[type-arg]
         return self.order
 
 
+def _hash_gathers() -> None:
+    """Derives the hash of a gather() in a durable call from its members. asyncio creates that future without the loop."""
+    cls = asyncio.tasks._GatheringFuture  # type: ignore[attr-defined]
+    previous = cls.__hash__  # a worker can have two copies of this module
+
+    def __hash__(future: Any) -> int:
+        if isinstance(future.get_loop(), TurnLoop):
+            return hash((future._children[0], future._children[-1]))
+        return previous(future)  # type: ignore[no-any-return]
+
+    cls.__hash__ = __hash__
+
+
 class TurnLoop(_Loop):
     """Runs callbacks only inside `with loop:`, when settle() is called. Times are Unix microseconds."""
 
@@ -94,19 +108,23 @@ class TurnLoop(_Loop):
         self.tasks: dict[asyncio.Task[Any], None] = {}  # those that have not ended, oldest first
         self.stopped: BaseException | None = None  # a Stall or Discarded
         self.running = False
+        self._catches = 0
         self._salt, self._created, self._file = salt, 0, file
         self._ready: deque[Handle] = deque()
         self._timers: list[tuple[int, int, Handle]] = []
 
     def __enter__(self) -> None:
-        self._outer = asyncio._get_running_loop(), sys.get_asyncgen_hooks()
+        self._outer = asyncio._get_running_loop(), sys.get_asyncgen_hooks(), sys.gettrace()
         asyncio._set_running_loop(self)  # type: ignore[arg-type]
         sys.set_asyncgen_hooks(None, self._finalize)
         self.running = True
 
     def __exit__(self, *_: object) -> None:
         self.running = False
-        loop, hooks = self._outer
+        loop, hooks, tracer = self._outer
+        if self._catches > _MAX_CATCHES:
+            sys.settrace(tracer)
+        self._catches = 0
         asyncio._set_running_loop(loop)
         sys.set_asyncgen_hooks(*hooks)
 
@@ -166,13 +184,20 @@ class TurnLoop(_Loop):
 
     def check(self) -> None:
         if self.stopped is not None:
-            raise self.stopped.with_traceback(None)
+            self._stop(self.stopped)
+
+    def _stop(self, error: BaseException) -> NoReturn:
+        if self.running and sys.gettrace() is not _trace_no_calls:
+            self._catches += 1
+            if self._catches > _MAX_CATCHES:
+                _raise_after(self._catches - _MAX_CATCHES, error)
+        raise error.with_traceback(None)
 
     def forbid(self, what: str) -> NoReturn:
         """Stalls the call, even if the function catches the exception."""
         if self.stopped is None:
             self.stopped = Stall("forbidden_io", f"{self.line() or os.path.basename(self._file)}: a durable function cannot {what}; move this to a task, and await its submit()")
-        raise self.stopped
+        self._stop(self.stopped)
 
     def next_hash(self) -> int:
         self._created += 1
@@ -259,6 +284,33 @@ class TurnLoop(_Loop):
 
 
 _SETTLE = TurnLoop.settle.__code__
+_hash_gathers()
+
+
+def _trace_no_calls(*_: object) -> None:
+    return None
+
+
+def _raise_after(lines: int, error: BaseException) -> None:
+    """Raises an error in the running task after it has run this many more lines.
+
+    A retry loop with a bare `except:` catches whatever a wait raises, and would never end. Python removes a trace
+    function that raises. The caller then passes a larger count, until it reaches a line outside the `try` block.
+    """
+
+    def trace(frame: FrameType, event: str, _: object) -> Any:
+        nonlocal lines
+        lines -= event == "line"
+        if lines == 0:
+            raise error.with_traceback(None)
+        return trace
+
+    frame: FrameType | None = sys._getframe(1)
+    while frame is not None and frame.f_code not in (_SETTLE, _close.__code__):
+        if not _is_own(frame):
+            frame.f_trace = trace
+        frame = frame.f_back
+    sys.settrace(_trace_no_calls)
 
 
 def _close(coroutine: Any) -> None:

@@ -344,7 +344,8 @@ class Scheduler:
                 value = outside_loop(lambda: asyncio.run(coroutine))
             check_result(value)
             result = encode(value, "result", method.function)
-            return activation, result, transaction.commit(None if transaction.deleted else activation.changed(), _is_readonly(method))
+            readonly = _is_readonly(method)
+            return activation, result, transaction.commit(None if transaction.deleted else activation.changed(initial=not readonly), readonly)
 
         try:
             activation, result, text = self._unlocked(call, run)
