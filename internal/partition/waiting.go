@@ -40,8 +40,8 @@ func (w *waits) explain(rec *call.Record) {
 			rec.MaxRetries = int32(retries)
 		}
 	}
-	if rec.State == messages.CallState_QUEUED && rec.Block != 0 && rec.Attempt == 0 {
-		// A call in a block may get its kind only when it is leased. A reader must know earlier whether it has items.
+	if rec.State == messages.CallState_QUEUED && rec.Kind == messages.FunctionKind_FUNCTION_PLAIN && rec.Attempt == 0 && rec.Step == nil {
+		// A call may get its kind only when it is leased. A reader must know earlier whether it has items.
 		if k := w.socket(rec.Socket); k != nil && k.Config.Kind == messages.FunctionKind_FUNCTION_GENERATOR {
 			rec.Kind = k.Config.Kind
 		}
