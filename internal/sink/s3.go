@@ -65,7 +65,7 @@ func openS3(ctx context.Context, a sinkurl.Address, secret *string) (Target, err
 		b.secrets = []string{keys.SecretAccessKey, keys.SessionToken}
 	}
 	b.client = s3.NewFromConfig(settings, b.configure)
-	b.openBlobs = func(ctx context.Context) (blob.Bucket, error) { return s3store.OpenWithMD5(ctx, a.String(), secret) }
+	b.openBlobs = func(ctx context.Context) (blob.Bucket, error) { return s3store.Open(ctx, a.String(), secret) }
 	return b, nil
 }
 

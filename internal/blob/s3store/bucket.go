@@ -39,7 +39,6 @@ type bucket struct {
 	prefix string // empty, or ends with a slash
 
 	putPart, copyPart int64 // the minimum sizes of parts
-	sendMD5           bool
 }
 
 // Open returns the bucket at a stored S3 address. The secret is nil if the address has none.
@@ -71,16 +70,6 @@ func Open(ctx context.Context, address string, secret *string) (blob.Bucket, err
 		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) { o.RateLimiter, o.MaxBackoff = ratelimit.None, maxBackoff })
 	})
 	return b, nil
-}
-
-// OpenWithMD5 is like Open, but Put sends Content-MD5, which buckets with Object Lock require. That
-// costs another pass over the data.
-func OpenWithMD5(ctx context.Context, address string, secret *string) (blob.Bucket, error) {
-	opened, err := Open(ctx, address, secret)
-	if b, ok := opened.(*bucket); ok {
-		b.sendMD5 = true
-	}
-	return opened, err
 }
 
 func (b *bucket) key(key string) *string { return aws.String(b.prefix + key) }

@@ -2,6 +2,8 @@ package s3store
 
 import (
 	"bytes"
+	"crypto/md5"
+	"encoding/base64"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -126,6 +128,34 @@ func TestFailedUploadIsAborted(t *testing.T) {
 	defer s.Unlock()
 	if !strings.Contains(fmt.Sprint(err), "AccessDenied") || s.parts != nil || len(s.objects) > 0 {
 		t.Errorf("%v; the store has %q and the parts %q", err, s.objects, s.parts)
+	}
+}
+
+func TestUploadThatIsDamagedInTransitIsRejected(t *testing.T) {
+	for _, data := range []string{"a1c", "abcdef1"} { // one request, and three parts
+		s := &fakeS3{objects: map[string][]byte{}}
+		b := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			if r.Method == http.MethodPut {
+				body = bytes.ReplaceAll(body, []byte("1"), []byte("9"))
+			}
+			sum := md5.Sum(body)
+			if sent := r.Header.Get("Content-MD5"); sent != "" && sent != base64.StdEncoding.EncodeToString(sum[:]) {
+				http.Error(w, "<Error><Code>BadDigest</Code></Error>", http.StatusBadRequest)
+				return
+			}
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			s.ServeHTTP(w, r)
+		}))
+		if err := b.Put(t.Context(), "sound", strings.NewReader(strings.Repeat("x", len(data))), int64(len(data))); err != nil {
+			t.Fatal(err)
+		}
+		err := b.Put(t.Context(), "damaged", strings.NewReader(data), int64(len(data)))
+		s.Lock()
+		if !strings.Contains(fmt.Sprint(err), "BadDigest") || s.objects["damaged"] != nil {
+			t.Errorf("%q: got the error %v, and the store has %q", data, err, s.objects)
+		}
+		s.Unlock()
 	}
 }
 

@@ -42,7 +42,7 @@ func (b *bucket) Put(ctx context.Context, key string, data io.ReaderAt, size int
 	if size > b.putPart {
 		return b.multipart(ctx, key, size, b.putPart, func(ctx context.Context, p part) (*string, error) {
 			out, err := b.client.UploadPart(ctx, &s3.UploadPartInput{Bucket: &b.name, Key: b.key(key), UploadId: p.upload, PartNumber: &p.number, Body: io.NewSectionReader(data, p.offset, p.size),
-				ContentMD5: b.digest(data, p.offset, p.size)})
+				ContentMD5: digest(data, p.offset, p.size)})
 			if err != nil {
 				return nil, err
 			}
@@ -51,18 +51,16 @@ func (b *bucket) Put(ctx context.Context, key string, data io.ReaderAt, size int
 	}
 	ctx, cancel := withTimeFor(ctx, size)
 	defer cancel()
-	out, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), Body: io.NewSectionReader(data, 0, size), ContentMD5: b.digest(data, 0, size)})
+	out, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), Body: io.NewSectionReader(data, 0, size), ContentMD5: digest(data, 0, size)})
 	if err != nil {
 		return describe(err)
 	}
 	return requireETag(out.ETag)
 }
 
-// digest returns the Content-MD5 of a range, or nil if the bucket sends none.
-func (b *bucket) digest(data io.ReaderAt, offset, size int64) *string {
-	if !b.sendMD5 {
-		return nil
-	}
+// digest returns the Content-MD5 of a range, with which the store rejects a body that was damaged in
+// transit. Over HTTPS, the request's signature does not cover the body.
+func digest(data io.ReaderAt, offset, size int64) *string {
 	sum := md5.New()
 	_, _ = io.Copy(sum, io.NewSectionReader(data, offset, size)) // after a read error, the store rejects the digest
 	return aws.String(base64.StdEncoding.EncodeToString(sum.Sum(nil)))
