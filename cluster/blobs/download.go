@@ -22,7 +22,21 @@ func (s *Service) Download(ctx context.Context, group messages.GroupID, r messag
 	if err != nil {
 		return nil, err
 	}
-	return &verifier{ReadSeekCloser: data, ref: r, onDamage: func() { s.background(func() { s.replaceDamaged(group, r) }) }}, nil
+	return s.newVerifier(group, r, data), nil
+}
+
+// DownloadRange is like Download, for a client that may read only a part of the blob. It never
+// returns damaged bytes from a server's disk.
+func (s *Service) DownloadRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
+	data, err := s.openVerified(ctx, group, r)
+	if err != nil {
+		return nil, err
+	}
+	return s.newVerifier(group, r, data), nil // a range can cover a whole S3 object
+}
+
+func (s *Service) newVerifier(group messages.GroupID, r messages.Reference, data io.ReadSeekCloser) *verifier {
+	return &verifier{ReadSeekCloser: data, ref: r, onDamage: func() { s.background(func() { s.replaceDamaged(group, r) }) }}
 }
 
 // replaceDamaged gets an intact copy for the next download, if one exists.

@@ -167,7 +167,7 @@ func (s *Service) putObject(ctx context.Context, t Topology, w *write) error {
 	if err := s.copyHere(peers, w.Reference, from); err != nil {
 		return err
 	}
-	f, err := s.Store.Open(w.Reference)
+	f, err := s.Store.OpenVerified(w.Reference)
 	if err != nil {
 		return err
 	}

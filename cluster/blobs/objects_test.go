@@ -232,6 +232,9 @@ func TestDamagedObjectIsRejectedAndReplaced(t *testing.T) {
 		if _, err := w.read("a", 1, r, 0); !errors.Is(err, blob.ErrMismatch) {
 			t.Errorf("read: %v", err)
 		}
+		if _, err := w.readRange("a", r, 0); !errors.Is(err, blob.ErrMismatch) {
+			t.Errorf("read the whole blob as a range: %v", err)
+		}
 		if err := w.nodes["a"].Fetch(w.t.Context(), 1, []messages.Reference{r}); !errors.Is(err, messages.Gone) {
 			t.Errorf("fetch: %v", err)
 		}

@@ -15,9 +15,10 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Fetch copies a partition's blobs into this node's store. The caller should pin them first.
+// Fetch copies a partition's blobs into this node's store, and replaces copies that are damaged. The
+// caller should pin the blobs first.
 func (s *Service) Fetch(ctx context.Context, group messages.GroupID, refs []messages.Reference) error {
-	refs = slices.DeleteFunc(slices.Clone(refs), s.Store.Has)
+	refs = slices.DeleteFunc(slices.Clone(refs), s.Store.Recheck)
 	records, err := s.lookup(ctx, group, refs)
 	if err != nil {
 		return err

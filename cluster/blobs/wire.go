@@ -116,7 +116,7 @@ func (s *Service) Listen(l net.Listener) {
 func (s *Service) serve(c conn) {
 	defer c.Close()
 	for q, ok := c.next(); ok && q.Op == opGet; q, ok = c.next() {
-		f, err := s.Store.Open(q.ref())
+		f, err := s.Store.OpenVerified(q.ref())
 		if errors.Is(err, fs.ErrNotExist) {
 			err = messages.Errorf(messages.NotFound, "read blob", subject(q.ref()), "the server has no copy of the blob")
 		}

@@ -23,6 +23,9 @@ func (w *Client) Fetch(ctx context.Context, group messages.GroupID, refs []messa
 	server := newSession(ctx, func(string) (net.Conn, error) { return w.Dial(ctx) })
 	defer server.Close()
 	for _, r := range refs {
+		if w.Store.Recheck(r) {
+			continue
+		}
 		err := w.flights.do(ctx, w.Store, r, func() error {
 			data, err := server.get("", request{Op: opGet, Group: uint32(group), Hash: r.Hash, Size: r.Size})
 			if err != nil {
@@ -92,7 +95,7 @@ func (s *Service) ServeWorker(ctx context.Context, node string, raw net.Conn) {
 	for q, ok := c.next(); ok && len(refs) <= maxWorkerBlobs && q.Group <= messages.MaxPartitions; q, ok = c.next() {
 		switch group := messages.GroupID(q.Group); {
 		case q.Op == opGet && group != messages.Meta:
-			if data, err := s.Open(ctx, group, q.ref()); c.respond(q, data, err) != nil {
+			if data, err := s.openVerified(ctx, group, q.ref()); c.respond(q, data, err) != nil {
 				return
 			}
 		case q.Op == opName:

@@ -62,6 +62,7 @@ type file struct {
 	used     time.Time
 	verified time.Time // zero if the hash was not checked since the store was opened
 	modified time.Time // the file's modification time when it was verified
+	sums     []uint32  // the checksum of each block, from when the hash was last computed
 
 	unreadable bool // the last verification failed with a read error
 }

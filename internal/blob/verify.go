@@ -33,10 +33,10 @@ func (s *Store) verify(r messages.Reference, after time.Time) error {
 		return err
 	}
 	defer opened.Close()
-	hasher := blake3.New(len(Hash{}), nil)
+	hasher, blocks := blake3.New(len(Hash{}), nil), new(checksums)
 	info, err := opened.Stat()
 	if err == nil {
-		_, err = Copy(hasher, opened)
+		_, err = Copy(io.MultiWriter(hasher, blocks), opened)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,7 +53,7 @@ func (s *Store) verify(r messages.Reference, after time.Time) error {
 		s.remove(r.Hash)
 		return fs.ErrNotExist
 	}
-	f.verified, f.modified, f.unreadable = time.Now(), info.ModTime(), false
+	f.verified, f.modified, f.unreadable, f.sums = time.Now(), info.ModTime(), false, blocks.sums
 	return nil
 }
 
@@ -109,6 +109,15 @@ func (s *Store) Unverified(after time.Time) (refs []messages.Reference) {
 
 // Verify checks a blob's hash now. It deletes a damaged file, and returns fs.ErrNotExist.
 func (s *Store) Verify(r messages.Reference) error { return s.verify(r, time.Now()) }
+
+// trustPerByte limits how often Recheck hashes a file: once per 10 ms for 1 MB, and once per 10 s for 1 GB.
+const trustPerByte = 10 * time.Nanosecond
+
+// Recheck is like Has, but also finds damage that changed neither the file's size nor its modification
+// time. It is for files that another process will read.
+func (s *Store) Recheck(r messages.Reference) bool {
+	return s.verify(r, time.Now().Add(-time.Duration(r.Size)*trustPerByte)) == nil && s.Has(r)
+}
 
 // Copy is like io.Copy, but writes large, aligned pieces, which are hashed several times faster.
 func Copy(to io.Writer, from io.Reader) (written int64, err error) {

@@ -31,6 +31,7 @@ type Writer struct {
 	file   *os.File // nil after Commit or Abort
 	hasher *blake3.Hasher
 	size   int64
+	blocks checksums
 }
 
 // Create starts a new blob. The caller must call Commit or Abort.
@@ -58,6 +59,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 		startWriteback(w.file, w.size, n)
 	}
 	w.size += n
+	_, _ = w.blocks.Write(p) // it cannot fail
 	return w.hasher.Write(p)
 }
 
@@ -103,6 +105,7 @@ func (w *Writer) Commit() (r messages.Reference, release func(), err error) {
 		}
 		if err == nil {
 			f.dir, f.size, f.verified, f.modified, w.file = cacheDir, r.Size, time.Now(), info.ModTime(), nil
+			f.sums = w.blocks.sums
 		}
 	}
 	f.staged++

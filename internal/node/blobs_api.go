@@ -19,3 +19,7 @@ func (b apiBlobs) Put(from io.Reader) (messages.Reference, func(), error) {
 func (b apiBlobs) Open(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
 	return b.node.blobs.Download(ctx, group, r)
 }
+
+func (b apiBlobs) OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
+	return b.node.blobs.DownloadRange(ctx, group, r)
+}

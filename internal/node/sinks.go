@@ -50,7 +50,7 @@ func (p sinkPartition) OpenBlob(ctx context.Context, r messages.Reference) (sink
 	if err := p.node.blobs.Fetch(ctx, p.ID(), []messages.Reference{r}); err != nil {
 		return nil, err
 	}
-	return p.node.blobs.Store.Open(r)
+	return p.node.blobs.Store.OpenVerified(r)
 }
 
 // modelSinks lists the sinks in this node's replica of the model. A paused network delivers

@@ -37,6 +37,10 @@ func (s *BlobStore) Open(_ context.Context, _ messages.GroupID, r messages.Refer
 	}{bytes.NewReader(data.([]byte)), io.NopCloser(nil)}, nil
 }
 
+func (s *BlobStore) OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
+	return s.Open(ctx, group, r)
+}
+
 // sealBlobs records blobs in a partition, with the only node as their holder. The caller holds Mu.
 func (w *world) sealBlobs(to messages.GroupID, refs ...messages.Reference) {
 	for batch := range slices.Chunk(refs, messages.MaxBlobBatch) {

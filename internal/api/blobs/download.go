@@ -30,7 +30,11 @@ func (s *Service) Download(w http.ResponseWriter, r *http.Request, own messages.
 	}
 	defer s.downloads.leave()
 	call, _, _ := messages.ParseBlobURL(h.URL)
-	data, err := s.store.Open(ctx, call.Partition(), ref)
+	open := s.store.Open
+	if r.Header.Get("Range") != "" {
+		open = s.store.OpenRange
+	}
+	data, err := open(ctx, call.Partition(), ref)
 	if err != nil {
 		return err
 	}

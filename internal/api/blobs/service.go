@@ -25,6 +25,8 @@ type Store interface {
 	Put(from io.Reader) (r messages.Reference, release func(), err error)
 	// Open reads a partition's blob from any node that has it.
 	Open(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error)
+	// OpenRange is like Open, for a request that reads only a part of the blob.
+	OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error)
 }
 
 // Service serves the paths below messages.BlobPath.
