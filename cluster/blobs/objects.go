@@ -106,6 +106,24 @@ func (s *Service) CheckStore(ctx context.Context, address, secret string) error 
 	return cmp.Or(failed("read", err), failed("list", b.List(ctx, key, func(string) {})), failed("delete", b.Delete(ctx, key)))
 }
 
+// ProbeStore reads the last byte of a blob's object. It logs and returns an error if the store refuses
+// the request or does not respond. A missing object is no error, because the blob may have just been
+// collected.
+func (s *Service) ProbeStore(ctx context.Context, b *messages.BlobRecord) error {
+	t, err := s.Topology(ctx, false)
+	if err != nil {
+		return temporary(err)
+	}
+	peers := s.session(ctx)
+	defer peers.Close()
+	err = s.fromObject(peers, t, b.Reference(), b.Sealed, b.Size, func(io.Reader) error { return nil })
+	if err == nil || errors.Is(err, messages.Gone) {
+		return nil
+	}
+	s.Logger.Warn("cannot read blobs from S3", "event", "blob_store_unreadable", "error", err)
+	return err
+}
+
 // fromObject is like fromAny for a placement's object. The data is readable until the session's next
 // object is requested.
 func (s *Service) fromObject(peers *session, t Topology, r messages.Reference, p *messages.BlobPlacement, offset uint64, use func(io.Reader) error) error {

@@ -221,6 +221,24 @@ func TestOutageOfS3IsNoLoss(t *testing.T) {
 	})
 }
 
+func TestProbeReportsOnlyAStoreThatFails(t *testing.T) {
+	withS3(t, "a", func(w *world) {
+		var log strings.Builder
+		a, refs := w.nodes["a"], []messages.Reference{w.write("a", "data")} // a has a cached copy
+		a.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		records, err := a.lookup(w.t.Context(), 1, refs)
+		w.must(err)
+		probe := func() error { return a.ProbeStore(w.t.Context(), records[refs[0].Hash]) }
+		w.must(probe())
+		clear(w.s3.objects)
+		w.must(probe())
+		w.s3.down = true
+		if err := probe(); !errors.Is(err, messages.Unavailable) || !strings.Contains(log.String(), "connection refused") {
+			w.t.Errorf("got the error %v, and the log %q", err, &log)
+		}
+	})
+}
+
 func TestDamagedObjectIsRejectedAndReplaced(t *testing.T) {
 	withS3(t, "a b", func(w *world) {
 		r := w.write("a", "data")

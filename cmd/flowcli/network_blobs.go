@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -82,10 +84,14 @@ func (c *cli) showBlobUsage(ctx context.Context) error {
 	return err
 }
 
-// examineBlobs reports blobs with too few copies.
+// examineBlobs reports blobs that cannot be read or have too few copies.
 func examineBlobs(u *messages.BlobUsage) []finding {
 	const fix = "restart the servers that are down, or add servers; flowcli network blobs shows where blobs are stored"
+	inS3 := slices.ContainsFunc(u.GetHolders(), func(h *messages.BlobShare) bool { return strings.HasPrefix(h.Name, "s3://") })
 	switch {
+	case u.GetUnavailable() > 0 && inS3:
+		return []finding{{"blobs", healthFail, fmt.Sprintf("%d of %d are in an S3 store that cannot be read, or have no copy on a running server", u.Unavailable, u.Blobs),
+			"check the S3 store and its secret, and restart any servers that are down; the log event blob_store_unreadable has the store's error"}}
 	case u.GetUnavailable() > 0:
 		return []finding{{"blobs", healthFail, fmt.Sprintf("%d of %d have no copy on a running server", u.Unavailable, u.Blobs), fix}}
 	case u.GetDegraded() > 0:

@@ -23,3 +23,7 @@ func (b apiBlobs) Open(ctx context.Context, group messages.GroupID, r messages.R
 func (b apiBlobs) OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
 	return b.node.blobs.DownloadRange(ctx, group, r)
 }
+
+func (b apiBlobs) ProbeStore(ctx context.Context, record *messages.BlobRecord) error {
+	return b.node.blobs.ProbeStore(ctx, record)
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/elasticcode/flow/messages"
@@ -12,8 +13,9 @@ import (
 
 // BlobStore keeps blobs in memory.
 type BlobStore struct {
-	Full error // if set, MakeRoom returns it
-	data sync.Map
+	Full     error            // if set, MakeRoom returns it
+	Refusals map[string]error // what ProbeStore returns, by S3 address
+	data     sync.Map
 }
 
 func (s *BlobStore) MakeRoom(int64) error { return s.Full }
@@ -39,6 +41,11 @@ func (s *BlobStore) Open(_ context.Context, _ messages.GroupID, r messages.Refer
 
 func (s *BlobStore) OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error) {
 	return s.Open(ctx, group, r)
+}
+
+func (s *BlobStore) ProbeStore(_ context.Context, b *messages.BlobRecord) error {
+	address, _, _ := strings.Cut(b.Sealed.Store, "#")
+	return s.Refusals[address]
 }
 
 // sealBlobs records blobs in a partition, with the only node as their holder. The caller holds Mu.

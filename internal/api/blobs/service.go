@@ -27,6 +27,8 @@ type Store interface {
 	Open(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error)
 	// OpenRange is like Open, for a request that reads only a part of the blob.
 	OpenRange(ctx context.Context, group messages.GroupID, r messages.Reference) (io.ReadSeekCloser, error)
+	// ProbeStore returns an error if the S3 store that has a blob refuses or fails a read.
+	ProbeStore(ctx context.Context, b *messages.BlobRecord) error
 }
 
 // Service serves the paths below messages.BlobPath.

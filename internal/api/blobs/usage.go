@@ -39,11 +39,14 @@ func (s *Service) usage(ctx context.Context) (*messages.BlobUsage, error) {
 	if err := s.reads.View(ctx, func(view kv.View, _ uint64) error { network, _, _ = model.Network(view); return nil }); err != nil {
 		return nil, err
 	}
+	samples := storeSamples{}
 	err = s.eachRecord(ctx, func(b *messages.BlobRecord) {
 		usage.Blobs, usage.Bytes = usage.Blobs+1, usage.Bytes+int64(b.Size)
 		address, folder, inS3 := strings.Cut(b.Sealed.Store, "#")
 		if inS3 && !strings.HasPrefix(folder, network+"/") {
 			usage.Degraded++ // the object belongs to the network from which this one was restored
+		} else if inS3 {
+			samples[address] = b
 		}
 		names := []string{address}
 		if b.Sealed.Store == "" {
@@ -67,6 +70,7 @@ func (s *Service) usage(ctx context.Context) (*messages.BlobUsage, error) {
 	if err != nil {
 		return nil, err
 	}
+	usage.Unavailable += s.countUnreadable(ctx, samples, holders)
 	usage.Holders = slices.SortedFunc(maps.Values(holders), largestFirst)
 	if usage.Sockets, err = s.socketShares(ctx); err != nil {
 		return nil, err
