@@ -408,7 +408,9 @@ func (o *owner) fail(c actor.Context, e Exited) {
 		o.system.Log.Warn("killed a running call, because this node could not reach the partition's leader within --lost-after",
 			"event", "calls_fenced", "processor", o.processor, "call", o.fed[0].Call.String(), "attempt", o.fed[0].Attempt)
 	}
-	if o.cause == crashed && (e.Spared || passed(o.fence)) {
+	// A Celery worker exits between calls when it exceeds worker_max_memory_per_child.
+	retired := o.env.App == messages.AppCelery && o.worked && (!o.begun || len(o.fed) == 0)
+	if o.cause == crashed && (e.Spared || retired || passed(o.fence)) {
 		o.cause = replaced
 	}
 	if o.cause == crashed {

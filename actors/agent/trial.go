@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -23,6 +24,9 @@ func try(ctx context.Context, workers Workers, env messages.Environment) (*prest
 	defer cancel()
 	limit := time.AfterFunc(trialLimit, cancel)
 	defer limit.Stop()
+	if env.App == messages.AppCelery { // only this worker sends the signal worker_ready
+		env.AppOptions = append(slices.Clip(env.AppOptions), "first_worker=true")
+	}
 	e := prestart(workers, env, limit)
 	defer context.AfterFunc(limited, e.drop)()
 	if <-e.started; e.err != nil {

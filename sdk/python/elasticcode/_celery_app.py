@@ -17,20 +17,22 @@ from celery.app.utils import find_app
 from celery.utils.time import rate
 from kombu.common import Broadcast
 
-from ._celery import _beat, _messages
+from ._celery import _beat, _messages, _startup
 from ._celery._backend import Backend
-from ._celery._broker import Transport
+from ._celery._broker import SCHEME, Transport
 from ._celery._executor import Executor
 from .errors import Refused
 
 _MIN_VERSION = (5, 3)
 _STORE_METHOD = "CeleryResults.get"  # an actor class exists while one of its methods has a socket
 _BEAT_FUNCTION = "celery.beat"
+# Celery retries exceptions itself. Flow retries only a call that exceeded a limit of the processor, and that attempt
+# records the failure instead of running the task.
+_RETRY_POLICY = {"retries": 1, "retrydelay": 1, "no_retry": ["BaseException"]}
 _IGNORED = {  # settings that have no effect, and what replaces them
     "worker_send_task_events": "the web UI or a sink",
     "task_send_sent_event": "the web UI or a sink",
     "worker_max_tasks_per_child": "--max-calls",
-    "worker_max_memory_per_child": "--memory",
     "worker_concurrency": "--workers",
 }
 
@@ -57,13 +59,14 @@ def load(manifest: Manifest) -> None:
         raise Refused(f"{manifest.target} is a {type(app).__name__}, not a Celery application; specify the application as MODULE:ATTRIBUTE")
     _check_settings(app, manifest.prefix)
     selected = [name.strip() for name in manifest.options.get("queues", "").split(",") if name.strip()]
-    executor = _start(app, manifest, selected)
+    with _startup.starting():
+        executor = _start(app, manifest, selected)
     queues = selected or sorted(name for name, queue in app.amqp.queues.consume_from.items() if not isinstance(queue, Broadcast))
     for name, task in sorted(app.tasks.items()):
         manifest.add(name, _function(executor, task))
         limit = _rate_limit(task) if not app.conf.worker_disable_rate_limits else ""
         for queue in queues:
-            manifest.socket(_messages.socket_name(manifest.prefix, queue, name), name, retries=0, ratelimit=limit)
+            manifest.socket(_messages.socket_name(manifest.prefix, queue, name), name, ratelimit=limit, **_RETRY_POLICY)
     if isinstance(app.backend, Backend) and app.conf.task_default_queue in queues:
         manifest.add(_STORE_METHOD, _store_method, kind="FUNCTION_READONLY_METHOD")
         manifest.socket(_messages.STORE, _STORE_METHOD, expire=math.ceil(1000 * (app.backend.expires or 0)))
@@ -71,8 +74,9 @@ def load(manifest: Manifest) -> None:
         _add_beat(app, manifest)
     for warning in _warnings(app, [] if selected else queues):
         manifest.warn(warning)
-    if not _is_dry_run(manifest):
-        signals.worker_ready.send(sender=executor)
+    if manifest.options.get("first_worker") == "true":  # of this deployment on this node
+        with _startup.starting():
+            signals.worker_ready.send(sender=executor)
 
 
 def _is_dry_run(manifest: Manifest) -> bool:
@@ -82,12 +86,11 @@ def _is_dry_run(manifest: Manifest) -> bool:
 
 def _check_settings(app: Any, prefix: str) -> None:
     transport = app.connection_for_write().transport_cls
-    if transport is not Transport and str(transport).replace(":", ".") != "elasticcode.celery.Transport":
+    if transport is not Transport and str(transport).replace(":", ".") not in (SCHEME, "elasticcode.celery.Transport"):
         if app.conf.broker_transport and "+" in str(app.conf.broker_url).partition("://")[0]:
             raise Refused("Celery ignores broker_transport, because the scheme of broker_url contains a +; remove the broker_url setting")
-        raise Refused(
-            'the Celery application is not configured to send its tasks to Flow; set broker_transport = "elasticcode.celery:Transport" (CELERY_BROKER_TRANSPORT in Django)'
-        )
+        source = "the environment variable CELERY_BROKER_URL" if os.environ.get("CELERY_BROKER_URL") else "broker_url (CELERY_BROKER_URL in Django)"
+        raise Refused(f'the Celery application is not configured to send its tasks to Flow; import elasticcode.celery, and set {source} to "{SCHEME}://"')
     if _messages.prefix_of(app.conf.broker_transport_options) != prefix:
         raise Refused(f'--prefix does not match the prefix in the Celery settings; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
     if app.conf.task_protocol != 2:
@@ -130,10 +133,19 @@ def _function(executor: Executor, task: Any) -> Callable[..., Any]:
     def run(message: dict[str, Any]) -> Any:
         if not isinstance(message, dict) or not {"headers", "properties", "body"} <= message.keys():
             raise Refused(f"{task.name} is a Celery task, so it cannot be called with plain arguments; call it with delay() or `celery call`")
-        return executor.run(message)
+        try:
+            return executor.run(message)
+        finally:
+            if (limit := executor.app.conf.worker_max_memory_per_child) and _resident_kib() > limit:
+                sys.modules["flow_runner"].retire()
 
     run.__doc__ = task.__doc__
     return run
+
+
+def _resident_kib() -> int:
+    with open("/proc/self/statm") as file:
+        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") // 1024
 
 
 def _store_method(actor_id: str) -> None:

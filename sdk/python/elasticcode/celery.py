@@ -1,6 +1,8 @@
 """Runs a Celery application on this network. It needs Celery 5.3 or later.
 
-    broker_transport = "elasticcode.celery:Transport"
+    import elasticcode.celery  # registers the URL scheme
+
+    broker_url = "elasticcode://"
     result_backend = "elasticcode.celery:Backend"
 
 `flowcli spawn --celery MODULE` then replaces `celery worker`. See docs/guides/celery.md.

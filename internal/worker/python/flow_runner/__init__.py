@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 progress: Callable[..., object]  # Runner.progress, for elasticcode.this_call()
+retire: Callable[[], None]  # Runner.retire, for Celery's worker_max_memory_per_child
 stopping: Callable[[], int]  # Live.stopping, for elasticcode.this_call()
 appender: Callable[[], Any]  # returns the running call's appends.Appender, for its checkpoints
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import os
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -13,9 +14,11 @@ from celery.backends.base import KeyValueStoreBackend
 from celery.canvas import maybe_signature
 from celery.result import GroupResult, allow_join_result
 
+from .._calls import _dispatch
 from .._transport import _client
-from ..errors import Full, Unreachable
-from . import _messages
+from ..errors import FlowError, Full, Unreachable
+from . import _cancellation, _messages
+from ._pending import Checks
 from ._prefetch import Prefetcher
 from ._store import Store
 
@@ -51,7 +54,10 @@ class Backend(KeyValueStoreBackend):
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self._store = Store(_messages.prefix_of(self.app.conf.broker_transport_options) + _messages.STORE)
+        self._prefix = _messages.prefix_of(self.app.conf.broker_transport_options)
+        self._store = Store(self._prefix + _messages.STORE)
+        self._checks = Checks()
+        self._waiting = False  # wait_for() is running
         self._prefetcher = Prefetcher(self._store, self.get_key_for_task)
         self._last_stored = ("", "")  # a task ID and its state
         self._last_counter = ("", "", 0)  # a chord's group ID, and its counter's tag and number of pages
@@ -67,7 +73,12 @@ class Backend(KeyValueStoreBackend):
 
     def mget(self, keys: Iterable[str]) -> list[str | bytes | None]:
         self._prefetcher.end_scan()
-        return self._store.get_all(list(keys))
+        keys = list(keys)
+        values = self._store.get_all(keys)
+        for key, value in zip(keys, values):
+            if key.startswith(self.task_keyprefix) and not (value and self.decode(value)["status"] in states.READY_STATES):
+                self._check_call(key[len(self.task_keyprefix) :])
+        return values
 
     def set(self, key: str, value: str | bytes) -> None:
         self._store.set(key, value)
@@ -77,6 +88,7 @@ class Backend(KeyValueStoreBackend):
 
     def on_task_call(self, producer: Any, task_id: str) -> None:
         self._prefetcher.published(task_id)
+        self._checks.skip(task_id)
 
     def add_pending_result(self, result: Any, weak: bool = False) -> Any:
         self._prefetcher.expect(result.id, id(result) if weak else 0)  # Celery refers weakly to the members of a group
@@ -91,8 +103,24 @@ class Backend(KeyValueStoreBackend):
         super()._forget(task_id)
 
     def _get_task_meta_for(self, task_id: str) -> Any:
-        stored = self._prefetcher.get(task_id, is_final=lambda value: self.decode(value)["status"] == states.SUCCESS)
-        return self.decode_result(stored) if stored else {"status": states.PENDING, "result": None}
+        if not (self._waiting or os.environ.get("FLOW_CALL")):  # a web request that reads a state must not hang
+            self._store.retry_timeout = _dispatch.ENQUEUE_TIMEOUT
+        try:
+            stored = self._prefetcher.get(task_id, is_final=lambda value: self.decode(value)["status"] == states.SUCCESS)
+        finally:
+            self._store.retry_timeout = _client.RETRY_TIMEOUT
+        meta = self.decode_result(stored) if stored else {"status": states.PENDING, "result": None}
+        if meta["status"] not in states.READY_STATES:
+            self._check_call(task_id)
+        return meta
+
+    def _check_call(self, task_id: str) -> None:
+        """Occasionally checks whether an unfinished task was cancelled without Celery, as with `flowcli task cancel`."""
+        if self._checks.take(task_id):
+            try:
+                _cancellation.report_if_ended(self._prefix, task_id)
+            except FlowError as error:  # the state that was read is still valid
+                log.debug("cannot check the calls of task %s: %s", task_id, error)
 
     def _store_result(self, task_id: str, result: Any, state: str, traceback: Any = None, request: Any = None, part: _Part | None = None, **kwargs: Any) -> Any:
         meta = {**self._get_result_meta(result=result, state=state, traceback=traceback, request=request), "task_id": str(task_id)}
@@ -113,6 +141,13 @@ class Backend(KeyValueStoreBackend):
         `on_interval` reads the results of all parent tasks, such as a chord's header, so the quick polls skip it.
         """
         self._ensure_not_eager()
+        waiting, self._waiting = self._waiting, True
+        try:
+            return self._poll(task_id, timeout, interval, on_interval)
+        finally:
+            self._waiting = waiting
+
+    def _poll(self, task_id: str, timeout: float | None, interval: float, on_interval: Callable[[], None] | None) -> Any:
         began, reported, interval = time.monotonic(), 0.0, interval or 0.5
         self._prefetcher.end_scan()
         while (meta := self.get_task_meta(task_id))["status"] not in states.READY_STATES:

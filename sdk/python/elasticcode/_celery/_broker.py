@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import json
+import socket
 from collections.abc import Iterator
 from queue import Empty
 from typing import Any
 
-from kombu.transport import virtual
+from click import ClickException
+from kombu.transport import TRANSPORT_ALIASES, virtual
 
 from .._transport import _client
-from ..errors import FlowError, Full, Unreachable
-from . import _messages
+from ..errors import FlowError, Full, Refused, Unreachable
+from . import _cancellation, _messages, _startup
 
-_REVOKE_PRIORITY = 10  # above all of Celery's priorities, so that a backlog does not delay the state REVOKED
+SCHEME = "elasticcode"
 _CONTROL, _EVENTS = ".pidbox", "celeryev"  # the suffix of the control exchange, and the name of the event exchange
 
 _ALTERNATIVES = {
@@ -31,11 +33,13 @@ _ALTERNATIVES = {
 _replies: dict[str, list[dict[str, Any]]] = {}
 
 
-class NotSupported(FlowError, NotImplementedError):
+class NotSupported(FlowError, NotImplementedError, ClickException):
     """The Celery feature does not work with this transport. The message names the alternative."""
 
     def __init__(self, feature: str, alternative: str = "") -> None:
-        super().__init__(f"elasticcode.celery does not support {feature}; use {alternative}" if alternative else feature)
+        message = f"elasticcode.celery does not support {feature}; use {alternative}" if alternative else feature
+        super().__init__(message)
+        ClickException.__init__(self, message)  # the `celery` command prints such an error without a traceback
 
 
 class Channel(virtual.Channel):
@@ -58,7 +62,7 @@ class Channel(virtual.Channel):
             raise NotSupported(f"broadcasts or routing through the exchange {exchange}", "a route that sends the task directly to a queue")
         key = message["properties"]["delivery_tag"]
         for index, queue in enumerate(queues):
-            _messages.send(self._prefix, self._encoded(message, key, queue), f"{key}-{index}" if index else key)
+            _startup.send(self._prefix, self._encoded(message, key, queue), f"{key}-{index}" if index else key)
 
     @property
     def _prefix(self) -> str:
@@ -94,50 +98,53 @@ class Channel(virtual.Channel):
         _replies.pop(queue, None)
 
     def _purge(self, queue: str) -> int:
-        raise NotSupported("purging a queue", "`flowcli task cancel --state queued`")
+        prefix, count = self._prefix, 0
+        processors = {found[field] for found in self._processors() for field in ("id", "name")}
+        for found in _objects("KIND_SOCKET"):
+            settings = found["socket"]
+            if settings.get("processor") in processors and found["name"] == prefix + _messages.socket_name(prefix, queue, settings.get("function", "")):
+                count += _cancellation.purge(found["name"])
+        return count
 
     def _control(self, command: dict[str, Any]) -> None:
         method, arguments = command["method"], command["arguments"]
         if method == "revoke":
             ids = arguments["task_id"]
             for task_id in ids if isinstance(ids, (list, tuple, set)) else [ids]:
-                self._revoke(task_id, bool(arguments.get("terminate")))
+                _cancellation.revoke(self._prefix, task_id, bool(arguments.get("terminate")))
             answer = {"ok": f"tasks {ids} flagged as revoked"}
         elif method == "ping":
             answer = {"ok": "pong"}
         else:
             raise NotSupported(f"the control command {method}", _ALTERNATIVES.get(method, "flowcli or the web UI"))
         if to := command.get("reply_to"):
-            names = [name for name in self._workers() if name in (command.get("destination") or [name])]
+            names = self._responders(command.get("destination"))
             _replies[f"{to['routing_key']}.{to['exchange']}"] = [
                 self._encoded(self.prepare_message(json.dumps({name: answer}), 0, "application/json", "utf-8", {"ticket": command["ticket"]}), "", "") for name in names
             ]
 
-    def _revoke(self, task_id: str, terminate: bool) -> None:
-        """Cancels a task's calls. A worker then receives each message again, and records the revocation as Celery does."""
-        network = _client.current()
-        request = {"tags": [_messages.tag("celery_id", task_id)], "waitingOnly": not terminate, "reason": "revoked"}
-        for cancelled in network.ask("Tasks/CancelCalls", request).get("calls", ()):
-            if cancelled.get("state") != "cancelled":
-                continue
-            call = network.ask("Tasks/GetCall", {"id": cancelled["id"], "arguments": True})
-            message = _messages.message_of(call)
-            if "revoked" not in message:
-                message["revoked"] = "terminated" if terminate and call.get("attempts") else "revoked"
-            message["headers"]["eta"] = None
-            _messages.send(self._prefix, message, "revoke-" + call["id"], _REVOKE_PRIORITY)
+    def _responders(self, destinations: list[str] | None) -> list[str]:
+        """Returns the worker names that reply. A health check names its own host, which any live processor represents."""
+        names = ["celery@" + found["name"] for found in self._processors() if _is_live(found)]
+        if not names or not destinations:
+            return names
+        return [name for name in destinations if name in names or name.rpartition("@")[2] == socket.gethostname()]
 
-    def _workers(self) -> Iterator[str]:
-        """Yields a worker name for each live Celery processor with this application's prefix."""
-        request = {"kind": "KIND_PROCESSOR"}
-        while True:
-            page = _client.current().ask("Objects/List", request)
-            for found in page.get("objects", ()):
-                if found["processor"].get("app") == "celery" and found["processor"].get("appPrefix", "") == self._prefix and _is_live(found):
-                    yield "celery@" + found["name"]
-            if not page.get("nextPageToken"):
-                return
-            request["pageToken"] = page["nextPageToken"]
+    def _processors(self) -> Iterator[dict[str, Any]]:
+        """Yields the Celery processors with this application's prefix."""
+        for found in _objects("KIND_PROCESSOR"):
+            if found["processor"].get("app") == "celery" and found["processor"].get("appPrefix", "") == self._prefix:
+                yield found
+
+
+def _objects(kind: str) -> Iterator[dict[str, Any]]:
+    request = {"kind": kind, "rows": 1000}
+    while True:
+        page = _client.current().ask("Objects/List", request)
+        yield from page.get("objects", ())
+        if not page.get("nextPageToken"):
+            return
+        request["pageToken"] = page["nextPageToken"]
 
 
 def _is_live(processor: dict[str, Any]) -> bool:
@@ -149,9 +156,21 @@ def _is_live(processor: dict[str, Any]) -> bool:
 
 
 class Transport(virtual.Transport):
-    """The value of Celery's setting `broker_transport`. It finds the network as `connect()` describes."""
+    """The transport of the broker URL `elasticcode://`. It finds the network as `connect()` describes."""
 
     Channel = Channel
     driver_type = driver_name = "elasticcode"
     polling_interval = 0.05  # seconds between checks for the replies to a control command
     connection_errors = (Unreachable, Full)  # Celery retries the publish, and then raises OperationalError
+    can_parse_url = True  # kombu then passes the whole URL as the host name
+
+    def establish_connection(self) -> Any:
+        scheme, _, address = str(self.client.hostname).partition("://")
+        if scheme == "memory":
+            raise Refused(f'broker_url is memory://, but broker_transport would send the tasks to Flow; remove broker_transport, and select Flow with broker_url = "{SCHEME}://"')
+        if scheme == SCHEME and address.strip("/"):
+            raise Refused(f'broker_url cannot contain an address; set it to "{SCHEME}://", and list the nodes in the environment variable FLOW_API')
+        return super().establish_connection()
+
+
+TRANSPORT_ALIASES[SCHEME] = "elasticcode.celery:Transport"

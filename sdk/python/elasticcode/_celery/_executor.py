@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import faulthandler
 import os
 import signal
 import time
 from collections.abc import Mapping
-from typing import Any, Callable, NoReturn
+from typing import Any, Callable
 
 from billiard.einfo import ExceptionInfo
 from celery import exceptions, signals
@@ -16,15 +15,9 @@ from celery.worker import state
 from kombu.serialization import prepare_accept_content
 from kombu.utils import json
 
-from ..call import this_call
-from . import _messages
-
-_KILL_DELAY = 5.0  # seconds after the hard time limit at which a task that has not stopped ends its process
-_STDERR = 2
-
-
-class _HardLimit(BaseException):
-    """Unwinds a task at its hard time limit. `except Exception` does not catch it."""
+from ..call import Call, this_call
+from . import _cancellation, _messages
+from ._time_limits import HardLimit, TimeLimits, caused_crash
 
 
 class Executor:
@@ -40,12 +33,19 @@ class Executor:
 
     def run(self, message: dict[str, Any]) -> Any:
         """Returns the representation of the task's result, or raises its exception."""
+        if message.get("skip"):
+            return "skipped"
         message["headers"] = json.loads(json.dumps(message["headers"]))  # restores dates and other tagged values
         if repeated := _messages.is_repeated():
             message["properties"]["delivery_info"]["redelivered"] = True
         request = self._request(message)
         self._error = self._result = None
-        if reason := message.get("revoked"):
+        if failure := message.get("failed"):
+            self._error = exceptions.WorkerLostError(failure)
+            request.task.backend.mark_as_failure(request.id, self._error, request=request._context, store_result=request.store_errors)
+            raise self._error
+        is_retry = message["headers"].get("retries") or message["properties"]["delivery_info"].get("redelivered")
+        if reason := message.get("revoked") or (is_retry and _cancellation.is_revoked(request.id) and "revoked"):
             terminated = reason == "terminated"
             request._announce_revoked(reason, terminated, signal.SIGTERM if terminated else None, False)
             return "revoked"
@@ -53,9 +53,8 @@ class Executor:
             return "expired"
         signals.task_received.send(sender=self, request=request)
         try:
-            if repeated and this_call().crashes:
-                request.on_accepted(os.getpid(), time.monotonic())
-                self._lost(request, "the worker crashed")
+            if repeated and ((call := this_call()).crashes or call.retries):
+                self._report_earlier_attempt(request, call)
             else:
                 self._execute(request)
         finally:
@@ -81,9 +80,8 @@ class Executor:
             request.execute_using_pool(self)
         except exceptions.TaskRevokedError:  # it expired just now
             self._result = "expired"
-        except _HardLimit as limit:
-            self._error = exceptions.TimeLimitExceeded(*limit.args)
-            request.on_timeout(False, *limit.args)
+        except HardLimit as limit:
+            self._timed_out(request, *limit.args)
         except exceptions.Reject as error:
             self._error = error
             request.on_failure(ExceptionInfo())
@@ -91,6 +89,22 @@ class Executor:
             if isinstance(error, SystemExit) and error.code == 128 + signal.SIGTERM:
                 raise  # the node stops this attempt
             self._lost(request, f"the task raised {error!r}")
+
+    def _report_earlier_attempt(self, request: Any, call: Call) -> None:
+        """Records the outcome of an attempt that crashed, or that exceeded a limit of the processor."""
+        request.on_accepted(os.getpid(), time.monotonic())
+        note = next((event.get("note", "") for event in reversed(call._info().get("events", ())) if event["name"] == "retry"), "")
+        if call.retries:
+            kind, _, message = note.partition(": ")[2].partition(": ")  # the note is "in DELAY: TYPE: MESSAGE"
+            (self._timed_out if kind in ("timeout", "cputime") else self._lost)(request, message)
+        elif caused_crash(note):
+            self._timed_out(request, request.time_limits[0] or request.task.time_limit)
+        else:
+            self._lost(request, "the worker crashed")
+
+    def _timed_out(self, request: Any, limit: object) -> None:
+        self._error = exceptions.TimeLimitExceeded(limit)
+        request.on_timeout(False, limit)
 
     def _lost(self, request: Any, reason: str) -> None:
         """Lets Celery decide whether a task that ended its process fails or is requeued."""
@@ -114,7 +128,7 @@ class Executor:
         """Runs a tracer on this thread. Request.execute_using_pool calls it."""
         accept_callback(os.getpid(), time.monotonic())
         if soft_timeout or timeout:
-            with _TimeLimits(soft_timeout, timeout, timeout_callback):
+            with TimeLimits(soft_timeout, timeout, timeout_callback):
                 outcome = target(*args)
         else:
             outcome = target(*args)
@@ -127,32 +141,3 @@ class Executor:
         else:
             self._result = value
         callback(outcome)
-
-
-class _TimeLimits:
-    """Raises SoftTimeLimitExceeded and then _HardLimit in the running task."""
-
-    def __init__(self, soft: float | None, hard: float | None, on_timeout: Callable[..., None]) -> None:
-        self._soft = soft if soft and (not hard or soft < hard) else None
-        self._hard, self._on_timeout = hard, on_timeout
-
-    def __enter__(self) -> None:
-        self._previous = signal.signal(signal.SIGALRM, self._expire)
-        signal.setitimer(signal.ITIMER_REAL, self._soft or self._hard or 0)
-        if self._hard:  # this timer also works in C code that holds the interpreter's lock
-            faulthandler.dump_traceback_later(self._hard + _KILL_DELAY, exit=True, file=_STDERR)
-
-    def __exit__(self, *_: object) -> None:
-        signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, self._previous)
-        if self._hard:
-            faulthandler.cancel_dump_traceback_later()
-
-    def _expire(self, *_: object) -> NoReturn:
-        soft, self._soft = self._soft, None
-        if not soft:
-            raise _HardLimit(self._hard)
-        if self._hard:
-            signal.setitimer(signal.ITIMER_REAL, self._hard - soft)
-        self._on_timeout(True, soft)
-        raise exceptions.SoftTimeLimitExceeded

@@ -77,7 +77,7 @@ class _Published:
 new_key = _Published().key
 
 
-def send(prefix: str, message: Mapping[str, Any], key: str, priority: int | None = None) -> None:
+def send(prefix: str, message: Mapping[str, Any], key: str, priority: int | None = None, tags: list[str] | None = None) -> None:
     """Sends a message to the queue in its routing key, and returns once it is durable."""
     headers, properties = message["headers"], message["properties"]
     queue = properties["delivery_info"]["routing_key"]
@@ -85,7 +85,7 @@ def send(prefix: str, message: Mapping[str, Any], key: str, priority: int | None
         "socket": prefix + socket_name(prefix, queue, headers["task"]),
         "key": key,
         "priority": int(properties.get("priority") or 0) if priority is None else priority,
-        "tags": [tag("celery_id", headers["id"]), tag("celery_root", headers.get("root_id") or headers["id"])],
+        "tags": tags or [tag("celery_id", headers["id"]), tag("celery_root", headers.get("root_id") or headers["id"])],
     }
     if headers.get("eta"):
         eta = datetime.fromisoformat(str(headers["eta"]).replace("Z", "+00:00"))

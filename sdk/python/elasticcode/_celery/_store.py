@@ -20,6 +20,7 @@ class Store:
 
     def __init__(self, socket: str) -> None:
         self._socket = socket
+        self.retry_timeout = _client.RETRY_TIMEOUT  # seconds
 
     def read(self, key: str) -> tuple[dict[str, Any], str]:
         """Returns a key's state and tag. Both are empty if the key does not exist."""
@@ -29,7 +30,7 @@ class Store:
     def read_some(self, keys: list[str]) -> list[dict[str, Any]]:
         """Returns the states of as many of the first keys as fit in one response, which is at least one."""
         ids = [_actor_id(key) for key in keys[:_MAX_READ]]
-        page = _client.current().ask("Actors/List", {"class": self._socket, "actorIds": ids, "state": True})
+        page = _client.current().ask("Actors/List", {"class": self._socket, "actorIds": ids, "state": True}, patience=self.retry_timeout)
         return [json.loads(actor.get("state") or "{}") for actor in page.get("actors") or [{}]]  # a new store has no actors yet
 
     def write(self, key: str, state: dict[str, Any], tag: str | None = None) -> bool:
@@ -116,7 +117,7 @@ class Store:
             self._request("Delete", each)
 
     def _request(self, method: str, key: str, **fields: Any) -> dict[str, Any]:
-        return _client.current().ask("Actors/" + method, {"class": self._socket, "actorId": _actor_id(key), **fields})
+        return _client.current().ask("Actors/" + method, {"class": self._socket, "actorId": _actor_id(key), **fields}, patience=self.retry_timeout)
 
 
 def _actor_id(key: str) -> str:

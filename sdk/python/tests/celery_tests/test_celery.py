@@ -13,6 +13,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
+from socket import gethostname
 from types import SimpleNamespace
 from unittest import mock
 
@@ -25,8 +26,8 @@ from celery import Celery, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, _celery_app, testing  # noqa: E402
-from elasticcode._celery import _beat, _broker, _prefetch, _store  # noqa: E402
+from elasticcode import NotFound, Refused, Unreachable, _celery_app, testing  # noqa: E402
+from elasticcode._celery import _beat, _broker, _pending, _prefetch, _store  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
@@ -98,6 +99,7 @@ class Tasks(unittest.TestCase):
         recorded(f"failed-{result.id}")
         until(lambda: calls_of(result.id)[0]["state"] == "failed")
         self.assertEqual(calls_of(result.id)[0]["error"]["type"], "KeyError")
+        self.assertEqual(calls_of(result.id)[0]["tries"], 1)
 
     def test_each_retry_is_a_call(self):
         result = shop.flaky.delay()
@@ -110,6 +112,25 @@ class Tasks(unittest.TestCase):
     def test_time_limits(self):
         self.assertEqual(shop.sleeps.apply_async([True], soft_time_limit=0.5).get(TIMEOUT), "soft")
         self.assertRaises(exceptions.TimeLimitExceeded, shop.sleeps.apply_async(time_limit=0.2).get, TIMEOUT)
+
+    def test_a_task_in_c_code_fails_once_at_its_time_limit(self):
+        result = shop.stuck_in_c.delay()
+        self.assertRaises(exceptions.TimeLimitExceeded, result.get, TIMEOUT)
+        self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+
+    def test_time_limits_do_not_use_the_alarm(self):
+        self.assertRaises(exceptions.SoftTimeLimitExceeded, shop.uses_alarm.delay().get, TIMEOUT)
+
+    def test_a_time_limit_of_flow_fails_the_task(self):
+        running.node.flowcli("update", "socket", "mail.shop.sleeps", "--timelimit", "1s")
+        result = shop.sleeps.apply_async(queue="mail")
+        self.assertRaisesRegex(exceptions.TimeLimitExceeded, "time limit of 1s", result.get, TIMEOUT)
+        self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+
+    def test_a_worker_above_its_memory_limit_is_replaced_after_its_task(self):
+        ready = (running.events / "worker_ready").read_text()
+        self.assertEqual(len(set(group(shop.leaks.s() for _ in range(4)).delay().get(TIMEOUT))), 4)
+        self.assertEqual((running.events / "worker_ready").read_text(), ready)
 
     def test_a_crash_fails_the_task_unless_it_asks_for_redelivery(self):
         self.assertRaises(exceptions.WorkerLostError, shop.crashes.delay().get, TIMEOUT)
@@ -154,6 +175,20 @@ class Results(unittest.TestCase):
                 with mock.patch.object(earlier._store, "write", overtaken):
                     earlier.mark_as_retry(task_id, OSError("try again"), request=Context(retries=1))
                 self.assertEqual(later.get_state(task_id), state)
+
+    def test_reading_a_state_has_a_short_timeout_but_a_wait_does_not(self):
+        backend = Backend(app=shop.app)
+        for read, seconds in ((backend.get_state, 5), (backend.wait_for, 30)):
+            with mock.patch.object(_client.current(), "ask", side_effect=Unreachable("no node")) as request:
+                self.assertRaises(Exception, read, "any")  # noqa: B017 (Celery's versions wrap it differently)
+            self.assertEqual(request.call_args.kwargs["patience"], seconds)
+
+    def test_checks_of_unfinished_tasks_are_limited_and_reach_every_task(self):
+        checks, checked = _pending.Checks(), []
+        for second in range(3):
+            with mock.patch.object(_pending, "monotonic", return_value=second):
+                checked.append([n for n in range(50) if checks.take(str(n))])
+        self.assertEqual(checked, [list(range(20)), list(range(20, 40)), list(range(40, 50))])
 
     def test_results_expire(self):
         result = shop.add.delay(1, 2)
@@ -210,6 +245,7 @@ class Batches(unittest.TestCase):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
         self.clock = stack.enter_context(mock.patch.object(_prefetch, "monotonic", return_value=100.0))
+        stack.enter_context(mock.patch.object(_pending, "monotonic", self.clock))
         self.requests = stack.enter_context(mock.patch.object(_client.current(), "ask", wraps=_client.current().ask))
         self.worker = Backend(app=shop.app)
         self.caller = Backend(app=shop.app)
@@ -305,7 +341,30 @@ class Control(unittest.TestCase):
         self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
         recorded(f"revoked-{result.id}-True")
 
+    def test_revoke_stops_the_retries_of_a_running_task(self):
+        result = shop.retries_when_released.delay()
+        recorded(f"began-{result.id}")
+        result.revoke()
+        (running.events / f"release-{result.id}").touch()
+        self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
+        self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+
+    def test_a_call_that_flow_cancels_is_revoked(self):
+        alone, members = shop.add.apply_async((1, 2), countdown=3600), group([shop.add.s(1, 2).set(countdown=3600)]).delay()
+        for result, task in ((alone, alone), (members, members[0])):
+            running.node.flowcli("task", "cancel", "--tag", "celery_id=" + task.id, "--yes")
+            self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
+
+    def test_purge_cancels_only_the_calls_of_its_queue(self):
+        kept = shop.add.apply_async((1, 2), countdown=3600)
+        purged = [shop.add.apply_async((1, 2), countdown=3600, queue="mail") for _ in range(260)]
+        with shop.app.connection() as connection:
+            self.assertEqual(connection.default_channel.queue_purge("mail"), len(purged))
+        self.assertEqual([calls_of(result.id)[0]["state"] for result in (kept, purged[0])], ["queued", "cancelled"])
+
     def test_ping(self):
+        here = "celery@" + gethostname()
+        self.assertEqual(shop.app.control.ping([here], timeout=TIMEOUT), [{here: {"ok": "pong"}}])
         self.assertEqual(shop.app.control.ping(limit=1, timeout=TIMEOUT), [{"celery@shop": {"ok": "pong"}}])
         self.assertEqual(shop.app.control.ping(["celery@other"], timeout=0.01), [])
 
@@ -316,7 +375,6 @@ class Control(unittest.TestCase):
 
     def test_unsupported_features_name_the_alternative(self):
         self.assertRaisesRegex(NotSupported, "flowcli ls calls --state running", shop.app.control.inspect().active)
-        self.assertRaisesRegex(NotSupported, "flowcli task cancel", shop.app.control.purge)
         self.assertRaisesRegex(NotSupported, "directly to a queue", shop.add.apply_async, (1, 2), queue=Broadcast("all"))
         with shop.app.connection() as connection:
             self.assertRaisesRegex(NotSupported, "flowcli spawn --celery", shop.app.amqp.TaskConsumer(connection).consume)
@@ -325,6 +383,18 @@ class Control(unittest.TestCase):
 class Deployment(unittest.TestCase):
     def test_workers_send_their_signals(self):
         recorded("worker_process_init")
+        recorded("published-when-ready")
+
+    def test_the_broker_url_selects_flow(self):
+        def transport(**settings):
+            with Celery(set_as_current=False, changes=settings).connection_for_write() as connection:
+                return connection.connect().driver_name
+
+        old = {"broker_transport": "elasticcode.celery:Transport"}
+        self.assertEqual([transport(broker_url=url) for url in ("elasticcode://", "memory://")], ["elasticcode", "memory"])
+        self.assertEqual([transport(**old), transport(**old, broker_url="redis://127.0.0.1:1")], ["elasticcode"] * 2)
+        self.assertRaisesRegex(Refused, "remove broker_transport", transport, **old, broker_url="memory://")
+        self.assertRaisesRegex(Refused, "FLOW_API", transport, broker_url="elasticcode://127.0.0.1:1")
 
     def test_beat_publishes_entries(self):
         recorded("beat")
@@ -353,7 +423,7 @@ class Deployment(unittest.TestCase):
     def test_settings_that_cannot_work_are_named(self):
         ours = {"broker_transport": "elasticcode.celery:Transport"}
         for settings, message in (
-            ({"broker_url": "memory://"}, "set broker_transport"),
+            ({"broker_url": "memory://"}, "set broker_url"),
             ({**ours, "broker_url": "memory+memory://"}, "remove the broker_url setting"),
             ({**ours, "broker_transport_options": {"prefix": "two"}}, "--prefix"),
             ({**ours, "task_protocol": 1}, "task_protocol = 2"),

@@ -10,14 +10,17 @@ from celery.exceptions import Reject, SoftTimeLimitExceeded
 from celery.schedules import crontab
 from kombu import Queue
 
+import elasticcode.celery  # noqa: F401
+
 app = Celery("shop")
 app.conf.update(
-    broker_transport="elasticcode.celery:Transport",
+    broker_url="elasticcode://",
     result_backend="elasticcode.celery:Backend",
     accept_content=["json", "pickle"],
     task_queues=[Queue("celery"), Queue("mail")],
     task_routes={"shop.where": {"queue": "mail"}},
     worker_max_tasks_per_child=100,
+    worker_max_memory_per_child=200 << 10,
     timezone="Europe/Berlin",
     beat_schedule={
         "every second": {"task": "shop.note", "schedule": 1, "args": ["beat"]},
@@ -34,6 +37,12 @@ def record(name):
 @signals.worker_process_init.connect
 def started(**_):
     record("worker_process_init")
+
+
+@signals.worker_ready.connect
+def ready(**_):
+    record("worker_ready")
+    note.delay("published-when-ready")
 
 
 @signals.task_revoked.connect
@@ -97,6 +106,36 @@ def sleeps(self, catch=False):
         if catch:
             return "soft"
         time.sleep(600)
+
+
+@app.task(bind=True, acks_late=True, reject_on_worker_lost=True, time_limit=0.2)
+def stuck_in_c(self):
+    record(f"began-{self.request.id}")
+    sum(range(10**15))
+
+
+@app.task(soft_time_limit=0.5)
+def uses_alarm():
+    signal.signal(signal.SIGALRM, signal.SIG_IGN)
+    signal.alarm(0)
+    time.sleep(600)
+
+
+@app.task(bind=True)
+def retries_when_released(self):
+    record(f"began-{self.request.id}")
+    while not Path(os.environ["SHOP_EVENTS"], f"release-{self.request.id}").exists():
+        time.sleep(0.02)
+    raise self.retry(countdown=0)
+
+
+leaked = []
+
+
+@app.task
+def leaks():
+    leaked.append(b"x" * (200 << 20))
+    return os.getpid()
 
 
 def crash_once(task):
