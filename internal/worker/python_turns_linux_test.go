@@ -518,5 +518,5 @@ func TestPythonContextsInASharedProcess(t *testing.T) {
 	}
 	w := work("calls", "Cart.calls", `"ada"`)
 	w.Kind, w.ActorID = messages.FunctionKind_FUNCTION_METHOD, "ada"
-	wantSummary(t, run(w), `OK; [1,"list"]`)
+	wantSummary(t, run(w), `OK; [1,"list"]; state {"items":{},"pair":[1,2]}`)
 }

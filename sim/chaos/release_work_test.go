@@ -42,6 +42,9 @@ func (l *lab) continuesWork(file string) {
 	if held := l.call(work.DurableCall).Held; held != "suspended" {
 		l.t.Errorf("the durable call is held as %q, want it suspended", held)
 	}
+	// The processor belongs to root, who stored the data. That name has no permissions on a node that
+	// runs as another OS user.
+	l.cli("add", "privilege", "-p", "kept", "-n", "RUN_TASK", "--on", "kept.Cart.add")
 	l.approve(work.DurableCall, new(`"ada"`))
 	l.wantText("the durable call's result", l.ended(work.DurableCall, "finished").GetResult(), `["reserved order-7","ada",{"tea":1}]`)
 	l.wantCalls("kept.reserve", 1) // the replay must not repeat a completed step

@@ -14,7 +14,7 @@ from deployment import Deployment
 # isort: split
 import blob_functions
 
-from elasticcode import Directory, File, FlowError, Refused, RemoteError, Socket, TimeLimit, pipeline, testing, upload
+from elasticcode import Directory, File, Gone, Refused, RemoteError, Socket, TimeLimit, pipeline, testing, upload
 
 DATA = os.urandom(100_000)
 SCRIPT = """
@@ -206,7 +206,7 @@ class OnNode(Shared, Deployment):
         stored.write_bytes(b"b" + b"a" * (size - 1))
         os.utime(stored, ns=(before.st_atime_ns, before.st_mtime_ns))  # as after a bit flip on the disk
         out = self.folder()
-        self.assertRaisesRegex(FlowError, "data is corrupt", file.save, out)
+        self.assertRaisesRegex(Gone, "is lost.*upload the same data again", file.save, out)  # the node discards its only copy
         self.assertEqual(list(out.iterdir()), [])
 
     def test_threads_store_artifacts(self):

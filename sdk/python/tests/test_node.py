@@ -266,6 +266,7 @@ class Node(unittest.TestCase):
         results = [small.enqueue(n) for n in range(5)]
         with self.assertLogs("elasticcode"), mock.patch.object(_client, "RETRY_TIMEOUT", 0):
             self.assertIsInstance(small.submit(5).exception(60), Full)
+            flush()  # another thread writes the log line
         with self.assertRaises((Full, Unreachable)):  # a busy node may not respond in time
             small.options(enqueue_timeout=0.5).enqueue(5)
         with one_request():
