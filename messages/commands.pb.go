@@ -11606,6 +11606,7 @@ type Start struct {
 	StateTag      string                 `protobuf:"bytes,83,opt,name=state_tag,json=stateTag,proto3" json:"state_tag,omitempty"` // identifies that state; empty: it has none
 	Checkpoint    []byte                 `protobuf:"bytes,84,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`             // the last checkpoint, as JSON; empty: there is none
 	Turn          *TurnStart             `protobuf:"bytes,85,opt,name=turn,proto3" json:"turn,omitempty"`                         // of a durable call
+	StateId       []byte                 `protobuf:"bytes,86,opt,name=state_id,json=stateId,proto3" json:"state_id,omitempty"`    // replaces the call's ID in the handles of the state's blobs; empty: it has none
 	Tries         uint32                 `protobuf:"varint,110,opt,name=tries,proto3" json:"tries,omitempty"`                     // this and the next two are the call's counts of earlier attempts
 	Crashes       uint32                 `protobuf:"varint,111,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	Lost          uint32                 `protobuf:"varint,112,opt,name=lost,proto3" json:"lost,omitempty"`
@@ -11808,6 +11809,13 @@ func (x *Start) GetCheckpoint() []byte {
 func (x *Start) GetTurn() *TurnStart {
 	if x != nil {
 		return x.Turn
+	}
+	return nil
+}
+
+func (x *Start) GetStateId() []byte {
+	if x != nil {
+		return x.StateId
 	}
 	return nil
 }
@@ -13687,7 +13695,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xb4\x06\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xcf\x06\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -13716,7 +13724,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"checkpoint\x18T \x01(\fR\n" +
 	"checkpoint\x12&\n" +
-	"\x04turn\x18U \x01(\v2\x12.flow.v1.TurnStartR\x04turn\x12\x14\n" +
+	"\x04turn\x18U \x01(\v2\x12.flow.v1.TurnStartR\x04turn\x12\x19\n" +
+	"\bstate_id\x18V \x01(\fR\astateId\x12\x14\n" +
 	"\x05tries\x18n \x01(\rR\x05tries\x12\x18\n" +
 	"\acrashes\x18o \x01(\rR\acrashes\x12\x12\n" +
 	"\x04lost\x18p \x01(\rR\x04lost\x12\x1f\n" +

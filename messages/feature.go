@@ -309,6 +309,9 @@ const LevelPolicies = 10
 // attempts of a cancelled child workflow, and deadlocks are detected when a wait begins.
 const LevelChildren = 10
 
+// LevelStateBlobs is the first level at which actors' state, checkpoints and items contain stored blobs.
+const LevelStateBlobs = 10
+
 // LevelLanes is the first level at which one command stores an ordered list of separate calls.
 const LevelLanes = 10
 

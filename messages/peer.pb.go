@@ -6040,10 +6040,11 @@ func (x *BlobsQuery) GetLimit() uint32 {
 	return 0
 }
 
-// CallBlobsQuery reads which blobs a call or an upload names.
+// CallBlobsQuery reads which blobs a call, an upload or an actor's state names.
 type CallBlobsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"` // if set, the other blobs of a call's items and checkpoint are omitted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6085,10 +6086,18 @@ func (x *CallBlobsQuery) GetId() []byte {
 	return nil
 }
 
+func (x *CallBlobsQuery) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
 type CallBlobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Blobs         []byte                 `protobuf:"bytes,1,opt,name=blobs,proto3" json:"blobs,omitempty"`   // see PackBlobs in blob.go
-	Upload        *SetUpload             `protobuf:"bytes,2,opt,name=upload,proto3" json:"upload,omitempty"` // set for an upload, without its blobs
+	Blobs         []byte                 `protobuf:"bytes,1,opt,name=blobs,proto3" json:"blobs,omitempty"`         // see PackBlobs in blob.go
+	Upload        *SetUpload             `protobuf:"bytes,2,opt,name=upload,proto3" json:"upload,omitempty"`       // set for an upload, without its blobs
+	Processor     string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // set for an actor's state: the ID of the actor's processor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6135,6 +6144,13 @@ func (x *CallBlobs) GetUpload() *SetUpload {
 		return x.Upload
 	}
 	return nil
+}
+
+func (x *CallBlobs) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
 }
 
 // HoldBlobsRequest asks a server to store and sync blobs for a partition.
@@ -6714,12 +6730,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"BlobsQuery\x12\x16\n" +
 	"\x06hashes\x18\x01 \x03(\fR\x06hashes\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\fR\x05after\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\" \n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"4\n" +
 	"\x0eCallBlobsQuery\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\"M\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
+	"\x04hash\x18\x02 \x01(\fR\x04hash\"k\n" +
 	"\tCallBlobs\x12\x14\n" +
 	"\x05blobs\x18\x01 \x01(\fR\x05blobs\x12*\n" +
-	"\x06upload\x18\x02 \x01(\v2\x12.flow.v1.SetUploadR\x06upload\"S\n" +
+	"\x06upload\x18\x02 \x01(\v2\x12.flow.v1.SetUploadR\x06upload\x12\x1c\n" +
+	"\tprocessor\x18\x03 \x01(\tR\tprocessor\"S\n" +
 	"\x10HoldBlobsRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12)\n" +
 	"\x05blobs\x18\x02 \x03(\v2\x13.flow.v1.BlobRecordR\x05blobs\"Y\n" +
