@@ -24,6 +24,96 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type GetEditionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket        string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetEditionRequest) Reset() {
+	*x = GetEditionRequest{}
+	mi := &file_messages_api_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetEditionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetEditionRequest) ProtoMessage() {}
+
+func (x *GetEditionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetEditionRequest.ProtoReflect.Descriptor instead.
+func (*GetEditionRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *GetEditionRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+type GetEditionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 or 2.
+	Edition       uint32 `protobuf:"varint,1,opt,name=edition,proto3" json:"edition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetEditionResponse) Reset() {
+	*x = GetEditionResponse{}
+	mi := &file_messages_api_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetEditionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetEditionResponse) ProtoMessage() {}
+
+func (x *GetEditionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetEditionResponse.ProtoReflect.Descriptor instead.
+func (*GetEditionResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetEditionResponse) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
 type EvaluateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The CEL expression. To list the variables without evaluating anything, leave it empty.
@@ -49,7 +139,7 @@ type EvaluateRequest struct {
 
 func (x *EvaluateRequest) Reset() {
 	*x = EvaluateRequest{}
-	mi := &file_messages_api_proto_msgTypes[0]
+	mi := &file_messages_api_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -61,7 +151,7 @@ func (x *EvaluateRequest) String() string {
 func (*EvaluateRequest) ProtoMessage() {}
 
 func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[0]
+	mi := &file_messages_api_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -74,7 +164,7 @@ func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateRequest.ProtoReflect.Descriptor instead.
 func (*EvaluateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{0}
+	return file_messages_api_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *EvaluateRequest) GetExpression() string {
@@ -138,7 +228,7 @@ type EvaluateResponse struct {
 
 func (x *EvaluateResponse) Reset() {
 	*x = EvaluateResponse{}
-	mi := &file_messages_api_proto_msgTypes[1]
+	mi := &file_messages_api_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -150,7 +240,7 @@ func (x *EvaluateResponse) String() string {
 func (*EvaluateResponse) ProtoMessage() {}
 
 func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[1]
+	mi := &file_messages_api_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -163,7 +253,7 @@ func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateResponse.ProtoReflect.Descriptor instead.
 func (*EvaluateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{1}
+	return file_messages_api_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *EvaluateResponse) GetValue() string {
@@ -211,7 +301,7 @@ type ConvertRequest struct {
 
 func (x *ConvertRequest) Reset() {
 	*x = ConvertRequest{}
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +313,7 @@ func (x *ConvertRequest) String() string {
 func (*ConvertRequest) ProtoMessage() {}
 
 func (x *ConvertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,7 +326,7 @@ func (x *ConvertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertRequest.ProtoReflect.Descriptor instead.
 func (*ConvertRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{2}
+	return file_messages_api_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConvertRequest) GetText() string {
@@ -258,7 +348,7 @@ type ConvertResponse struct {
 
 func (x *ConvertResponse) Reset() {
 	*x = ConvertResponse{}
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +360,7 @@ func (x *ConvertResponse) String() string {
 func (*ConvertResponse) ProtoMessage() {}
 
 func (x *ConvertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +373,7 @@ func (x *ConvertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertResponse.ProtoReflect.Descriptor instead.
 func (*ConvertResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{3}
+	return file_messages_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConvertResponse) GetJson() string {
@@ -314,7 +404,7 @@ type GetWorkflowRequest struct {
 
 func (x *GetWorkflowRequest) Reset() {
 	*x = GetWorkflowRequest{}
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -326,7 +416,7 @@ func (x *GetWorkflowRequest) String() string {
 func (*GetWorkflowRequest) ProtoMessage() {}
 
 func (x *GetWorkflowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -339,7 +429,7 @@ func (x *GetWorkflowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWorkflowRequest.ProtoReflect.Descriptor instead.
 func (*GetWorkflowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{4}
+	return file_messages_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetWorkflowRequest) GetId() string {
@@ -380,7 +470,7 @@ type WorkflowInfo struct {
 
 func (x *WorkflowInfo) Reset() {
 	*x = WorkflowInfo{}
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +482,7 @@ func (x *WorkflowInfo) String() string {
 func (*WorkflowInfo) ProtoMessage() {}
 
 func (x *WorkflowInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +495,7 @@ func (x *WorkflowInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowInfo.ProtoReflect.Descriptor instead.
 func (*WorkflowInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{5}
+	return file_messages_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WorkflowInfo) GetCall() *CallInfo {
@@ -464,7 +554,7 @@ type PartInfo struct {
 
 func (x *PartInfo) Reset() {
 	*x = PartInfo{}
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -476,7 +566,7 @@ func (x *PartInfo) String() string {
 func (*PartInfo) ProtoMessage() {}
 
 func (x *PartInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -489,7 +579,7 @@ func (x *PartInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartInfo.ProtoReflect.Descriptor instead.
 func (*PartInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{6}
+	return file_messages_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PartInfo) GetPath() string {
@@ -557,7 +647,7 @@ type QuestionRequest struct {
 
 func (x *QuestionRequest) Reset() {
 	*x = QuestionRequest{}
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +659,7 @@ func (x *QuestionRequest) String() string {
 func (*QuestionRequest) ProtoMessage() {}
 
 func (x *QuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +672,7 @@ func (x *QuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuestionRequest.ProtoReflect.Descriptor instead.
 func (*QuestionRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{7}
+	return file_messages_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *QuestionRequest) GetId() string {
@@ -625,7 +715,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +727,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +740,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{8}
+	return file_messages_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Question) GetValue() string {
@@ -681,7 +771,7 @@ type MembersRequest struct {
 
 func (x *MembersRequest) Reset() {
 	*x = MembersRequest{}
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +783,7 @@ func (x *MembersRequest) String() string {
 func (*MembersRequest) ProtoMessage() {}
 
 func (x *MembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +796,7 @@ func (x *MembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
 func (*MembersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{9}
+	return file_messages_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MembersRequest) GetId() string {
@@ -741,7 +831,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +843,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +856,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{10}
+	return file_messages_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MembersResponse) GetMembers() []*ListMember {
@@ -796,7 +886,7 @@ type ListMember struct {
 
 func (x *ListMember) Reset() {
 	*x = ListMember{}
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +898,7 @@ func (x *ListMember) String() string {
 func (*ListMember) ProtoMessage() {}
 
 func (x *ListMember) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +911,7 @@ func (x *ListMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMember.ProtoReflect.Descriptor instead.
 func (*ListMember) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{11}
+	return file_messages_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListMember) GetIndex() uint32 {
@@ -862,7 +952,7 @@ type RerunRequest struct {
 
 func (x *RerunRequest) Reset() {
 	*x = RerunRequest{}
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +964,7 @@ func (x *RerunRequest) String() string {
 func (*RerunRequest) ProtoMessage() {}
 
 func (x *RerunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +977,7 @@ func (x *RerunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunRequest.ProtoReflect.Descriptor instead.
 func (*RerunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{12}
+	return file_messages_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RerunRequest) GetId() string {
@@ -950,7 +1040,7 @@ type SteerRequest struct {
 
 func (x *SteerRequest) Reset() {
 	*x = SteerRequest{}
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1052,7 @@ func (x *SteerRequest) String() string {
 func (*SteerRequest) ProtoMessage() {}
 
 func (x *SteerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1065,7 @@ func (x *SteerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SteerRequest.ProtoReflect.Descriptor instead.
 func (*SteerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{13}
+	return file_messages_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SteerRequest) GetId() string {
@@ -1015,7 +1105,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1027,7 +1117,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1040,7 +1130,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{14}
+	return file_messages_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AnswerRequest) GetId() string {
@@ -1107,7 +1197,7 @@ type GetDemandRequest struct {
 
 func (x *GetDemandRequest) Reset() {
 	*x = GetDemandRequest{}
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1209,7 @@ func (x *GetDemandRequest) String() string {
 func (*GetDemandRequest) ProtoMessage() {}
 
 func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1222,7 @@ func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDemandRequest.ProtoReflect.Descriptor instead.
 func (*GetDemandRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{15}
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
 }
 
 // What the processors and schedulers need, as measured within the last few seconds.
@@ -1148,7 +1238,7 @@ type DemandReport struct {
 
 func (x *DemandReport) Reset() {
 	*x = DemandReport{}
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1250,7 @@ func (x *DemandReport) String() string {
 func (*DemandReport) ProtoMessage() {}
 
 func (x *DemandReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1263,7 @@ func (x *DemandReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemandReport.ProtoReflect.Descriptor instead.
 func (*DemandReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{16}
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DemandReport) GetProcessors() []*ProcessorDemand {
@@ -1222,7 +1312,7 @@ type ProcessorDemand struct {
 
 func (x *ProcessorDemand) Reset() {
 	*x = ProcessorDemand{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1324,7 @@ func (x *ProcessorDemand) String() string {
 func (*ProcessorDemand) ProtoMessage() {}
 
 func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1337,7 @@ func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessorDemand.ProtoReflect.Descriptor instead.
 func (*ProcessorDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ProcessorDemand) GetProcessor() string {
@@ -1339,7 +1429,7 @@ type SchedulerDemand struct {
 
 func (x *SchedulerDemand) Reset() {
 	*x = SchedulerDemand{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1441,7 @@ func (x *SchedulerDemand) String() string {
 func (*SchedulerDemand) ProtoMessage() {}
 
 func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1454,7 @@ func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulerDemand.ProtoReflect.Descriptor instead.
 func (*SchedulerDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SchedulerDemand) GetScheduler() string {
@@ -1416,7 +1506,7 @@ type QueryMetricsRequest struct {
 
 func (x *QueryMetricsRequest) Reset() {
 	*x = QueryMetricsRequest{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1518,7 @@ func (x *QueryMetricsRequest) String() string {
 func (*QueryMetricsRequest) ProtoMessage() {}
 
 func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1531,7 @@ func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMetricsRequest.ProtoReflect.Descriptor instead.
 func (*QueryMetricsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *QueryMetricsRequest) GetSockets() []string {
@@ -1499,7 +1589,7 @@ type MetricsReport struct {
 
 func (x *MetricsReport) Reset() {
 	*x = MetricsReport{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1601,7 @@ func (x *MetricsReport) String() string {
 func (*MetricsReport) ProtoMessage() {}
 
 func (x *MetricsReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1614,7 @@ func (x *MetricsReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsReport.ProtoReflect.Descriptor instead.
 func (*MetricsReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MetricsReport) GetSeries() []*MetricSeries {
@@ -1580,7 +1670,7 @@ type MetricSeries struct {
 
 func (x *MetricSeries) Reset() {
 	*x = MetricSeries{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1682,7 @@ func (x *MetricSeries) String() string {
 func (*MetricSeries) ProtoMessage() {}
 
 func (x *MetricSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1695,7 @@ func (x *MetricSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricSeries.ProtoReflect.Descriptor instead.
 func (*MetricSeries) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MetricSeries) GetSocket() string {
@@ -1666,7 +1756,7 @@ type MetricPoint struct {
 
 func (x *MetricPoint) Reset() {
 	*x = MetricPoint{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1768,7 @@ func (x *MetricPoint) String() string {
 func (*MetricPoint) ProtoMessage() {}
 
 func (x *MetricPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1781,7 @@ func (x *MetricPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricPoint.ProtoReflect.Descriptor instead.
 func (*MetricPoint) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MetricPoint) GetAt() int64 {
@@ -1766,7 +1856,7 @@ type Latency struct {
 
 func (x *Latency) Reset() {
 	*x = Latency{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1868,7 @@ func (x *Latency) String() string {
 func (*Latency) ProtoMessage() {}
 
 func (x *Latency) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1881,7 @@ func (x *Latency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Latency.ProtoReflect.Descriptor instead.
 func (*Latency) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Latency) GetCount() int64 {
@@ -1849,7 +1939,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1951,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1964,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetHealthRequest) GetSockets() []string {
@@ -1906,7 +1996,7 @@ type HealthReport struct {
 
 func (x *HealthReport) Reset() {
 	*x = HealthReport{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +2008,7 @@ func (x *HealthReport) String() string {
 func (*HealthReport) ProtoMessage() {}
 
 func (x *HealthReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2021,7 @@ func (x *HealthReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthReport.ProtoReflect.Descriptor instead.
 func (*HealthReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HealthReport) GetSockets() []*SocketHealth {
@@ -1977,7 +2067,7 @@ type SocketHealth struct {
 
 func (x *SocketHealth) Reset() {
 	*x = SocketHealth{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2079,7 @@ func (x *SocketHealth) String() string {
 func (*SocketHealth) ProtoMessage() {}
 
 func (x *SocketHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2092,7 @@ func (x *SocketHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketHealth.ProtoReflect.Descriptor instead.
 func (*SocketHealth) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SocketHealth) GetSocket() string {
@@ -2078,7 +2168,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2180,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2193,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2145,7 +2235,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2247,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2260,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2222,7 +2312,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2234,7 +2324,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2247,7 +2337,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2359,7 +2449,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2371,7 +2461,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2384,7 +2474,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -2450,7 +2540,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2552,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2565,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -2527,7 +2617,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2629,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2642,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -2587,7 +2677,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2689,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +2702,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -2657,7 +2747,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2759,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2772,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -2748,7 +2838,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2850,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2863,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -2825,7 +2915,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2927,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2940,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -2939,7 +3029,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2951,7 +3041,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2964,7 +3054,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -3010,7 +3100,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3112,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3125,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -3072,7 +3162,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3174,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3187,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -3169,7 +3259,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3271,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3194,7 +3284,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -3344,7 +3434,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3446,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3459,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -3407,7 +3497,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3419,7 +3509,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3432,7 +3522,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -3468,7 +3558,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3570,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3493,7 +3583,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -3559,7 +3649,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3661,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3674,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -3732,7 +3822,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3744,7 +3834,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3757,7 +3847,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -3840,7 +3930,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +3942,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +3955,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -3983,7 +4073,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3995,7 +4085,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4008,7 +4098,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -4057,7 +4147,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4069,7 +4159,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4082,7 +4172,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -4113,7 +4203,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4215,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4228,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -4172,7 +4262,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4184,7 +4274,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4197,7 +4287,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -4229,7 +4319,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4241,7 +4331,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4254,7 +4344,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SendResult) GetId() string {
@@ -4296,7 +4386,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4308,7 +4398,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4321,7 +4411,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -4353,7 +4443,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4365,7 +4455,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4378,7 +4468,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WaitItem) GetId() string {
@@ -4412,7 +4502,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4424,7 +4514,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4437,7 +4527,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -4461,7 +4551,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4473,7 +4563,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4486,7 +4576,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -4534,7 +4624,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4636,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4649,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -4632,7 +4722,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4734,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4747,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -4700,7 +4790,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +4802,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +4815,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -4757,7 +4847,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4769,7 +4859,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4782,7 +4872,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -4826,7 +4916,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4838,7 +4928,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4851,7 +4941,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -4911,7 +5001,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4923,7 +5013,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4936,7 +5026,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Gate) GetSocket() string {
@@ -5014,7 +5104,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5026,7 +5116,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5039,7 +5129,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -5089,7 +5179,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5191,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5204,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -5150,7 +5240,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5162,7 +5252,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5175,7 +5265,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -5223,7 +5313,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5325,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5338,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -5279,7 +5369,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5291,7 +5381,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5304,7 +5394,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -5356,7 +5446,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5458,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5471,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -5424,7 +5514,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5436,7 +5526,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5449,7 +5539,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -5497,7 +5587,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5509,7 +5599,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5522,7 +5612,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -5546,7 +5636,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5558,7 +5648,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5571,7 +5661,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -5727,7 +5817,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5739,7 +5829,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5752,7 +5842,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallInfo) GetId() string {
@@ -6180,7 +6270,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6192,7 +6282,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6205,7 +6295,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -6254,7 +6344,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6266,7 +6356,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6279,7 +6369,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -6317,7 +6407,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6329,7 +6419,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6342,7 +6432,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -6389,7 +6479,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6401,7 +6491,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6414,7 +6504,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -6435,7 +6525,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6447,7 +6537,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6460,7 +6550,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -6493,7 +6583,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6505,7 +6595,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6518,7 +6608,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -6559,7 +6649,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6661,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6674,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -6606,7 +6696,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6618,7 +6708,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6631,7 +6721,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -6662,7 +6752,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6674,7 +6764,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6687,7 +6777,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -6721,7 +6811,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6823,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +6836,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -6773,7 +6863,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6785,7 +6875,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6798,7 +6888,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Redriven) GetId() string {
@@ -6839,7 +6929,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6851,7 +6941,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6864,7 +6954,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -6884,7 +6974,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6896,7 +6986,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6909,7 +6999,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -6972,7 +7062,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6984,7 +7074,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6997,7 +7087,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -7161,7 +7251,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7173,7 +7263,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7186,7 +7276,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Sight) GetOwner() string {
@@ -7245,7 +7335,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7257,7 +7347,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7270,7 +7360,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -7348,7 +7438,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7360,7 +7450,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7373,7 +7463,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -7474,7 +7564,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7486,7 +7576,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7499,7 +7589,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -7550,7 +7640,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7562,7 +7652,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7575,7 +7665,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -7597,7 +7687,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7609,7 +7699,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7622,7 +7712,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -7648,7 +7738,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7660,7 +7750,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7673,7 +7763,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -7712,7 +7802,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7724,7 +7814,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7737,7 +7827,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -7819,7 +7909,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7831,7 +7921,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7844,7 +7934,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -7891,7 +7981,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7903,7 +7993,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7916,7 +8006,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -7979,7 +8069,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7991,7 +8081,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8004,7 +8094,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -8102,7 +8192,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8114,7 +8204,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8127,7 +8217,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -8180,7 +8270,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8192,7 +8282,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8205,7 +8295,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -8251,7 +8341,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8263,7 +8353,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8276,7 +8366,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -8302,7 +8392,8 @@ func (x *ControlRequest) GetForce() bool {
 
 type InspectRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The repository, git reference and module to read.
+	// The repository, git reference and module to read. The module defaults to the code that the
+	// `[tool.elasticcode]` table in the repository's root selects.
 	Processor *Processor `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
 	// The name or ID of an existing processor. If set, the method reads that processor's module,
 	// without its code overrides. By default, it reads the latest commit of the processor's branch.
@@ -8314,7 +8405,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8326,7 +8417,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8339,7 +8430,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -8357,16 +8448,18 @@ func (x *InspectRequest) GetOf() string {
 }
 
 type InspectResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Commit        string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
-	Functions     []*Function            `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Commit    string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	Functions []*Function            `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
+	// The table that applies to the code. Unset if there is none.
+	Project       *Project `protobuf:"bytes,10,opt,name=project,proto3" json:"project,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8378,7 +8471,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8391,7 +8484,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -8408,6 +8501,87 @@ func (x *InspectResponse) GetFunctions() []*Function {
 	return nil
 }
 
+func (x *InspectResponse) GetProject() *Project {
+	if x != nil {
+		return x.Project
+	}
+	return nil
+}
+
+// A project's `[tool.elasticcode]` table in pyproject.toml, or its `elasticcode` object in
+// package.json.
+type Project struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the file in the repository.
+	File string `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
+	// The module or app that the table selects, as in Processor.module. Empty if it selects none.
+	Module string `protobuf:"bytes,2,opt,name=module,proto3" json:"module,omitempty"`
+	// The kind of app, as in Processor.app. Empty for a single module.
+	App string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
+	// 1 or 2.
+	Edition       uint32 `protobuf:"varint,4,opt,name=edition,proto3" json:"edition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Project) Reset() {
+	*x = Project{}
+	mi := &file_messages_api_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Project) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Project) ProtoMessage() {}
+
+func (x *Project) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Project.ProtoReflect.Descriptor instead.
+func (*Project) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *Project) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Project) GetModule() string {
+	if x != nil {
+		return x.Module
+	}
+	return ""
+}
+
+func (x *Project) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *Project) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
 type ListSchedulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name or ID. If empty, lists all schedules.
@@ -8420,7 +8594,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8432,7 +8606,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8445,7 +8619,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -8472,7 +8646,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8484,7 +8658,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8497,7 +8671,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -8548,7 +8722,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8560,7 +8734,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8573,7 +8747,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -8727,7 +8901,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8739,7 +8913,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8752,7 +8926,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -8860,7 +9034,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8872,7 +9046,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8885,7 +9059,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -8953,7 +9127,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8965,7 +9139,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8978,7 +9152,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -9128,7 +9302,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9140,7 +9314,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9153,7 +9327,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -9224,7 +9398,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9236,7 +9410,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9249,7 +9423,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -9295,7 +9469,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9307,7 +9481,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9320,7 +9494,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 type NetworkInfo struct {
@@ -9358,7 +9532,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9370,7 +9544,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9383,7 +9557,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -9529,7 +9703,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9541,7 +9715,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9554,7 +9728,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -9658,7 +9832,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9670,7 +9844,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9683,7 +9857,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -9738,7 +9912,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9750,7 +9924,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9763,7 +9937,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Explanation) GetId() string {
@@ -9902,7 +10076,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9914,7 +10088,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9927,7 +10101,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -9989,7 +10163,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10001,7 +10175,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10014,7 +10188,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Notice) GetChannel() string {
@@ -10127,7 +10301,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10139,7 +10313,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10152,7 +10326,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -10179,7 +10353,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10191,7 +10365,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10204,7 +10378,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -10233,7 +10407,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10245,7 +10419,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10258,7 +10432,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -10304,7 +10478,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10316,7 +10490,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10329,7 +10503,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -10388,7 +10562,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10400,7 +10574,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10413,7 +10587,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -10456,7 +10630,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10468,7 +10642,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10481,7 +10655,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -10541,7 +10715,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10553,7 +10727,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10566,7 +10740,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -10603,7 +10777,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10615,7 +10789,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10628,7 +10802,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -10655,7 +10829,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10667,7 +10841,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10680,7 +10854,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -10707,7 +10881,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10719,7 +10893,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10732,7 +10906,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -10750,7 +10924,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10762,7 +10936,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10775,7 +10949,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 type ResumeRequest struct {
@@ -10786,7 +10960,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10798,7 +10972,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10811,7 +10985,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 type FinishUpgradeRequest struct {
@@ -10822,7 +10996,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10834,7 +11008,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10847,7 +11021,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 type LoginRequest struct {
@@ -10870,7 +11044,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10882,7 +11056,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10895,7 +11069,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -10948,7 +11122,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10960,7 +11134,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10973,7 +11147,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -10989,7 +11163,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11001,7 +11175,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11014,7 +11188,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -11044,7 +11218,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11056,7 +11230,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11069,7 +11243,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -11103,7 +11277,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11115,7 +11289,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11128,7 +11302,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Credential) GetToken() string {
@@ -11167,7 +11341,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11179,7 +11353,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11192,7 +11366,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 type Identity struct {
@@ -11219,7 +11393,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11231,7 +11405,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11244,7 +11418,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Identity) GetUser() string {
@@ -11317,7 +11491,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11329,7 +11503,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11342,7 +11516,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -11378,7 +11552,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11390,7 +11564,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11403,7 +11577,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -11450,7 +11624,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11462,7 +11636,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11475,7 +11649,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -11531,7 +11705,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11543,7 +11717,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11556,7 +11730,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -11585,7 +11759,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11597,7 +11771,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11610,7 +11784,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -11635,7 +11809,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11647,7 +11821,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11660,7 +11834,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -11685,7 +11859,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11697,7 +11871,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11710,7 +11884,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -11770,7 +11944,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11782,7 +11956,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11795,7 +11969,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -11839,7 +12013,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11851,7 +12025,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11864,7 +12038,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -11901,7 +12075,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11913,7 +12087,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11926,7 +12100,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -11982,7 +12156,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11994,7 +12168,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12007,7 +12181,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -12032,7 +12206,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12044,7 +12218,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12057,7 +12231,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 type RotateResponse struct {
@@ -12072,7 +12246,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12084,7 +12258,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12097,7 +12271,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -12124,7 +12298,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12136,7 +12310,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12149,7 +12323,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -12171,7 +12345,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12183,7 +12357,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12196,7 +12370,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -12225,7 +12399,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12237,7 +12411,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12250,7 +12424,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -12276,7 +12450,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12288,7 +12462,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12301,7 +12475,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -12323,7 +12497,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12335,7 +12509,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12348,7 +12522,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -12375,7 +12549,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12387,7 +12561,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12400,7 +12574,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -12432,7 +12606,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12444,7 +12618,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12457,7 +12631,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -12543,7 +12717,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12555,7 +12729,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12568,7 +12742,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -12696,7 +12870,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12708,7 +12882,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12721,7 +12895,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -12755,7 +12929,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12767,7 +12941,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12780,7 +12954,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -12819,7 +12993,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12831,7 +13005,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12844,7 +13018,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -12866,7 +13040,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12878,7 +13052,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12891,7 +13065,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -12951,7 +13125,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12963,7 +13137,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12976,7 +13150,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -13042,7 +13216,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13054,7 +13228,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13067,7 +13241,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -13104,7 +13278,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13116,7 +13290,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13129,7 +13303,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -13167,7 +13341,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13179,7 +13353,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13192,7 +13366,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -13243,7 +13417,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13255,7 +13429,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13268,7 +13442,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -13346,7 +13520,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13358,7 +13532,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13371,7 +13545,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -13439,7 +13613,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13451,7 +13625,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13464,7 +13638,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -13537,7 +13711,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13549,7 +13723,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13562,7 +13736,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -13598,7 +13772,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13610,7 +13784,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13623,7 +13797,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -13654,7 +13828,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13666,7 +13840,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13679,7 +13853,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -13711,7 +13885,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13723,7 +13897,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13736,7 +13910,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 type DescribeResponse struct {
@@ -13748,7 +13922,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13760,7 +13934,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13773,7 +13947,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -13795,7 +13969,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13807,7 +13981,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13820,7 +13994,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *TableInfo) GetName() string {
@@ -13859,7 +14033,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13871,7 +14045,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13884,7 +14058,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -13925,7 +14099,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13937,7 +14111,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13950,7 +14124,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -13973,7 +14147,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13985,7 +14159,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13998,7 +14172,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -14036,7 +14210,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14048,7 +14222,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14061,7 +14235,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -14107,7 +14281,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14119,7 +14293,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14132,7 +14306,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -14199,7 +14373,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14211,7 +14385,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14224,7 +14398,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 type ListFlowsResponse struct {
@@ -14238,7 +14412,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14250,7 +14424,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14263,7 +14437,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -14298,7 +14472,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14310,7 +14484,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14323,7 +14497,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -14374,7 +14548,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14386,7 +14560,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14399,7 +14573,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -14426,7 +14600,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14438,7 +14612,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14451,7 +14625,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -14471,7 +14645,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14483,7 +14657,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14496,7 +14670,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -14519,7 +14693,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14531,7 +14705,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14544,7 +14718,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Commit) GetHash() string {
@@ -14592,7 +14766,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14604,7 +14778,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14617,7 +14791,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -14658,7 +14832,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14670,7 +14844,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14683,7 +14857,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -14709,7 +14883,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14721,7 +14895,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14734,7 +14908,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -14775,7 +14949,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14787,7 +14961,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14800,7 +14974,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -14818,7 +14992,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14830,7 +15004,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14843,7 +15017,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 type ListRepositoriesResponse struct {
@@ -14856,7 +15030,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14868,7 +15042,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14881,7 +15055,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -14901,7 +15075,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14913,7 +15087,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14926,7 +15100,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -14944,7 +15118,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14956,7 +15130,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14969,7 +15143,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 type ListVersionsRequest struct {
@@ -14983,7 +15157,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14995,7 +15169,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15008,7 +15182,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -15035,7 +15209,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15047,7 +15221,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15060,7 +15234,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -15081,7 +15255,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15093,7 +15267,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15106,7 +15280,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -15137,7 +15311,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15149,7 +15323,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15162,7 +15336,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -15196,7 +15370,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15208,7 +15382,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15221,7 +15395,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -15241,7 +15415,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15253,7 +15427,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15266,7 +15440,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -15293,7 +15467,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15305,7 +15479,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15318,7 +15492,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -15357,7 +15531,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15369,7 +15543,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15382,7 +15556,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -15469,7 +15643,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15481,7 +15655,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15494,7 +15668,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *BlobShare) GetName() string {
@@ -15529,7 +15703,11 @@ var File_messages_api_proto protoreflect.FileDescriptor
 
 const file_messages_api_proto_rawDesc = "" +
 	"\n" +
-	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"\x93\x02\n" +
+	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"+\n" +
+	"\x11GetEditionRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\".\n" +
+	"\x12GetEditionResponse\x12\x18\n" +
+	"\aedition\x18\x01 \x01(\rR\aedition\"\x93\x02\n" +
 	"\x0fEvaluateRequest\x12\x1e\n" +
 	"\n" +
 	"expression\x18\x01 \x01(\tR\n" +
@@ -16235,10 +16413,17 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05force\x18\x03 \x01(\bR\x05force\"R\n" +
 	"\x0eInspectRequest\x120\n" +
 	"\tprocessor\x18\x01 \x01(\v2\x12.flow.v1.ProcessorR\tprocessor\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\tR\x02of\"Z\n" +
+	"\x02of\x18\x02 \x01(\tR\x02of\"\x86\x01\n" +
 	"\x0fInspectResponse\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"B\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12*\n" +
+	"\aproject\x18\n" +
+	" \x01(\v2\x10.flow.v1.ProjectR\aproject\"a\n" +
+	"\aProject\x12\x12\n" +
+	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
+	"\x06module\x18\x02 \x01(\tR\x06module\x12\x10\n" +
+	"\x03app\x18\x03 \x01(\tR\x03app\x12\x18\n" +
+	"\aedition\x18\x04 \x01(\rR\aedition\"B\n" +
 	"\x14ListSchedulesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\"L\n" +
@@ -16766,7 +16951,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05blobs\x18\x02 \x01(\x03R\x05blobs\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x16\n" +
-	"\x06needed\x18\x04 \x01(\x03R\x06needed2\xb7\f\n" +
+	"\x06needed\x18\x04 \x01(\x03R\x06needed2\xfe\f\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
@@ -16794,7 +16979,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aExplain\x12\x17.flow.v1.ExplainRequest\x1a\x14.flow.v1.Explanation\x123\n" +
 	"\x06Listen\x12\x16.flow.v1.ListenRequest\x1a\x0f.flow.v1.Notice0\x01\x123\n" +
 	"\x04Logs\x12\x14.flow.v1.LogsRequest\x1a\x15.flow.v1.LogsResponse\x125\n" +
-	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x012\x94\f\n" +
+	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x01\x12E\n" +
+	"\n" +
+	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse2\x94\f\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -16893,581 +17080,587 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 213)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 216)
 var file_messages_api_proto_goTypes = []any{
-	(*EvaluateRequest)(nil),          // 0: flow.v1.EvaluateRequest
-	(*EvaluateResponse)(nil),         // 1: flow.v1.EvaluateResponse
-	(*ConvertRequest)(nil),           // 2: flow.v1.ConvertRequest
-	(*ConvertResponse)(nil),          // 3: flow.v1.ConvertResponse
-	(*GetWorkflowRequest)(nil),       // 4: flow.v1.GetWorkflowRequest
-	(*WorkflowInfo)(nil),             // 5: flow.v1.WorkflowInfo
-	(*PartInfo)(nil),                 // 6: flow.v1.PartInfo
-	(*QuestionRequest)(nil),          // 7: flow.v1.QuestionRequest
-	(*Question)(nil),                 // 8: flow.v1.Question
-	(*MembersRequest)(nil),           // 9: flow.v1.MembersRequest
-	(*MembersResponse)(nil),          // 10: flow.v1.MembersResponse
-	(*ListMember)(nil),               // 11: flow.v1.ListMember
-	(*RerunRequest)(nil),             // 12: flow.v1.RerunRequest
-	(*SteerRequest)(nil),             // 13: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),            // 14: flow.v1.AnswerRequest
-	(*GetDemandRequest)(nil),         // 15: flow.v1.GetDemandRequest
-	(*DemandReport)(nil),             // 16: flow.v1.DemandReport
-	(*ProcessorDemand)(nil),          // 17: flow.v1.ProcessorDemand
-	(*SchedulerDemand)(nil),          // 18: flow.v1.SchedulerDemand
-	(*QueryMetricsRequest)(nil),      // 19: flow.v1.QueryMetricsRequest
-	(*MetricsReport)(nil),            // 20: flow.v1.MetricsReport
-	(*MetricSeries)(nil),             // 21: flow.v1.MetricSeries
-	(*MetricPoint)(nil),              // 22: flow.v1.MetricPoint
-	(*Latency)(nil),                  // 23: flow.v1.Latency
-	(*GetHealthRequest)(nil),         // 24: flow.v1.GetHealthRequest
-	(*HealthReport)(nil),             // 25: flow.v1.HealthReport
-	(*SocketHealth)(nil),             // 26: flow.v1.SocketHealth
-	(*ListMailboxesRequest)(nil),     // 27: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),    // 28: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                  // 29: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),     // 30: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),        // 31: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),       // 32: flow.v1.ListActorsResponse
-	(*GetActorRequest)(nil),          // 33: flow.v1.GetActorRequest
-	(*SetActorRequest)(nil),          // 34: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),       // 35: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                // 36: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),             // 37: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),        // 38: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),           // 39: flow.v1.UpgradeRequest
-	(*Journal)(nil),                  // 40: flow.v1.Journal
-	(*ItemsRequest)(nil),             // 41: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),            // 42: flow.v1.ItemsResponse
-	(*Position)(nil),                 // 43: flow.v1.Position
-	(*RunRequest)(nil),               // 44: flow.v1.RunRequest
-	(*SubmitResponse)(nil),           // 45: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),       // 46: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),      // 47: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),              // 48: flow.v1.SendRequest
-	(*SendItem)(nil),                 // 49: flow.v1.SendItem
-	(*SendResponse)(nil),             // 50: flow.v1.SendResponse
-	(*SendResult)(nil),               // 51: flow.v1.SendResult
-	(*WaitRequest)(nil),              // 52: flow.v1.WaitRequest
-	(*WaitItem)(nil),                 // 53: flow.v1.WaitItem
-	(*WaitResponse)(nil),             // 54: flow.v1.WaitResponse
-	(*WaitResult)(nil),               // 55: flow.v1.WaitResult
-	(*PublishRequest)(nil),           // 56: flow.v1.PublishRequest
-	(*PublishResponse)(nil),          // 57: flow.v1.PublishResponse
-	(*PublishedCall)(nil),            // 58: flow.v1.PublishedCall
-	(*StreamRequest)(nil),            // 59: flow.v1.StreamRequest
-	(*StreamResponse)(nil),           // 60: flow.v1.StreamResponse
-	(*Gate)(nil),                     // 61: flow.v1.Gate
-	(*GateInput)(nil),                // 62: flow.v1.GateInput
-	(*ResultRequest)(nil),            // 63: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),           // 64: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),          // 65: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),           // 66: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),        // 67: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),       // 68: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),      // 69: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),            // 70: flow.v1.CancelledCall
-	(*CallInfo)(nil),                 // 71: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),          // 72: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),         // 73: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                 // 74: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),           // 75: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),          // 76: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),         // 77: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),        // 78: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),              // 79: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),       // 80: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),      // 81: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                 // 82: flow.v1.Redriven
-	(*DropDeadRequest)(nil),          // 83: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),         // 84: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),         // 85: flow.v1.ListCallsRequest
-	(*Sight)(nil),                    // 86: flow.v1.Sight
-	(*ListCallsResponse)(nil),        // 87: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),         // 88: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),        // 89: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),           // 90: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),          // 91: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),            // 92: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),            // 93: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),            // 94: flow.v1.DeleteRequest
-	(*GetRequest)(nil),               // 95: flow.v1.GetRequest
-	(*ObjectResponse)(nil),           // 96: flow.v1.ObjectResponse
-	(*ListRequest)(nil),              // 97: flow.v1.ListRequest
-	(*ListResponse)(nil),             // 98: flow.v1.ListResponse
-	(*ControlRequest)(nil),           // 99: flow.v1.ControlRequest
-	(*InspectRequest)(nil),           // 100: flow.v1.InspectRequest
-	(*InspectResponse)(nil),          // 101: flow.v1.InspectResponse
-	(*ListSchedulesRequest)(nil),     // 102: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),    // 103: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),             // 104: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),          // 105: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),         // 106: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),               // 107: flow.v1.FlowSocket
-	(*SocketFigures)(nil),            // 108: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                 // 109: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),        // 110: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),              // 111: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                // 112: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),           // 113: flow.v1.ExplainRequest
-	(*Explanation)(nil),              // 114: flow.v1.Explanation
-	(*ListenRequest)(nil),            // 115: flow.v1.ListenRequest
-	(*Notice)(nil),                   // 116: flow.v1.Notice
-	(*LogsRequest)(nil),              // 117: flow.v1.LogsRequest
-	(*LogsResponse)(nil),             // 118: flow.v1.LogsResponse
-	(*AttemptLog)(nil),               // 119: flow.v1.AttemptLog
-	(*LogMark)(nil),                  // 120: flow.v1.LogMark
-	(*FollowRequest)(nil),            // 121: flow.v1.FollowRequest
-	(*LogPiece)(nil),                 // 122: flow.v1.LogPiece
-	(*LogPlace)(nil),                 // 123: flow.v1.LogPlace
-	(*BackupRequest)(nil),            // 124: flow.v1.BackupRequest
-	(*BackupPiece)(nil),              // 125: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),        // 126: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),             // 127: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),            // 128: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),     // 129: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),             // 130: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),           // 131: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),          // 132: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),         // 133: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),               // 134: flow.v1.Credential
-	(*WhoAmIRequest)(nil),            // 135: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                 // 136: flow.v1.Identity
-	(*CanRequest)(nil),               // 137: flow.v1.CanRequest
-	(*CanResponse)(nil),              // 138: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),          // 139: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),      // 140: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),     // 141: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),      // 142: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),     // 143: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                  // 144: flow.v1.Visitor
-	(*ClosingNote)(nil),              // 145: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),         // 146: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),        // 147: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),            // 148: flow.v1.RotateRequest
-	(*RotateResponse)(nil),           // 149: flow.v1.RotateResponse
-	(*InviteRequest)(nil),            // 150: flow.v1.InviteRequest
-	(*Invitation)(nil),               // 151: flow.v1.Invitation
-	(*JoinRequest)(nil),              // 152: flow.v1.JoinRequest
-	(*JoinResponse)(nil),             // 153: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),         // 154: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),        // 155: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                // 156: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                 // 157: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),        // 158: flow.v1.GetHistoryRequest
-	(*History)(nil),                  // 159: flow.v1.History
-	(*GetRatesRequest)(nil),          // 160: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),             // 161: flow.v1.NetworkRates
-	(*Minute)(nil),                   // 162: flow.v1.Minute
-	(*ExportRequest)(nil),            // 163: flow.v1.ExportRequest
-	(*ExportResponse)(nil),           // 164: flow.v1.ExportResponse
-	(*Seen)(nil),                     // 165: flow.v1.Seen
-	(*ComposeRequest)(nil),           // 166: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),              // 167: flow.v1.ComposePlan
-	(*ComposeChange)(nil),            // 168: flow.v1.ComposeChange
-	(*ComposeValue)(nil),             // 169: flow.v1.ComposeValue
-	(*SelectRequest)(nil),            // 170: flow.v1.SelectRequest
-	(*SelectResponse)(nil),           // 171: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),          // 172: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),         // 173: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                // 174: flow.v1.TableInfo
-	(*ColumnInfo)(nil),               // 175: flow.v1.ColumnInfo
-	(*Rates)(nil),                    // 176: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),     // 177: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),              // 178: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                // 179: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),         // 180: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),        // 181: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),            // 182: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),             // 183: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),       // 184: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),      // 185: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                   // 186: flow.v1.Commit
-	(*CommitFilesRequest)(nil),       // 187: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),      // 188: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),    // 189: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),   // 190: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),  // 191: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil), // 192: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),  // 193: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil), // 194: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),      // 195: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),     // 196: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),   // 197: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),             // 198: flow.v1.FunctionText
-	(*ViewPlaces)(nil),               // 199: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                // 200: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),      // 201: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                // 202: flow.v1.BlobUsage
-	(*BlobShare)(nil),                // 203: flow.v1.BlobShare
-	nil,                              // 204: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                              // 205: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                              // 206: flow.v1.PartInfo.CountsEntry
-	nil,                              // 207: flow.v1.SchedulerDemand.DemandEntry
-	nil,                              // 208: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                              // 209: flow.v1.RunRequest.NamedEntry
-	nil,                              // 210: flow.v1.PatchDeadRequest.SetEntry
-	nil,                              // 211: flow.v1.SlotInfo.ResourcesEntry
-	nil,                              // 212: flow.v1.Rates.SocketsEntry
-	(*Turn)(nil),                     // 213: flow.v1.Turn
-	(*TurnInput)(nil),                // 214: flow.v1.TurnInput
-	(*StepPolicy)(nil),               // 215: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                // 216: flow.v1.ErrorInfo
-	(*Arrival)(nil),                  // 217: flow.v1.Arrival
-	(*Failure)(nil),                  // 218: flow.v1.Failure
-	(*Event)(nil),                    // 219: flow.v1.Event
-	(*Arguments)(nil),                // 220: flow.v1.Arguments
-	(*Awaited)(nil),                  // 221: flow.v1.Awaited
-	(*Progress)(nil),                 // 222: flow.v1.Progress
-	(FunctionKind)(0),                // 223: flow.v1.FunctionKind
-	(*Object)(nil),                   // 224: flow.v1.Object
-	(Kind)(0),                        // 225: flow.v1.Kind
-	(*Processor)(nil),                // 226: flow.v1.Processor
-	(*Function)(nil),                 // 227: flow.v1.Function
-	(*Point)(nil),                    // 228: flow.v1.Point
-	(*SinkProgress)(nil),             // 229: flow.v1.SinkProgress
-	(*Audited)(nil),                  // 230: flow.v1.Audited
-	(*SocketPlace)(nil),              // 231: flow.v1.SocketPlace
-	(*SourceFile)(nil),               // 232: flow.v1.SourceFile
-	(*StoredCommit)(nil),             // 233: flow.v1.StoredCommit
-	(*StoredRepository)(nil),         // 234: flow.v1.StoredRepository
+	(*GetEditionRequest)(nil),        // 0: flow.v1.GetEditionRequest
+	(*GetEditionResponse)(nil),       // 1: flow.v1.GetEditionResponse
+	(*EvaluateRequest)(nil),          // 2: flow.v1.EvaluateRequest
+	(*EvaluateResponse)(nil),         // 3: flow.v1.EvaluateResponse
+	(*ConvertRequest)(nil),           // 4: flow.v1.ConvertRequest
+	(*ConvertResponse)(nil),          // 5: flow.v1.ConvertResponse
+	(*GetWorkflowRequest)(nil),       // 6: flow.v1.GetWorkflowRequest
+	(*WorkflowInfo)(nil),             // 7: flow.v1.WorkflowInfo
+	(*PartInfo)(nil),                 // 8: flow.v1.PartInfo
+	(*QuestionRequest)(nil),          // 9: flow.v1.QuestionRequest
+	(*Question)(nil),                 // 10: flow.v1.Question
+	(*MembersRequest)(nil),           // 11: flow.v1.MembersRequest
+	(*MembersResponse)(nil),          // 12: flow.v1.MembersResponse
+	(*ListMember)(nil),               // 13: flow.v1.ListMember
+	(*RerunRequest)(nil),             // 14: flow.v1.RerunRequest
+	(*SteerRequest)(nil),             // 15: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),            // 16: flow.v1.AnswerRequest
+	(*GetDemandRequest)(nil),         // 17: flow.v1.GetDemandRequest
+	(*DemandReport)(nil),             // 18: flow.v1.DemandReport
+	(*ProcessorDemand)(nil),          // 19: flow.v1.ProcessorDemand
+	(*SchedulerDemand)(nil),          // 20: flow.v1.SchedulerDemand
+	(*QueryMetricsRequest)(nil),      // 21: flow.v1.QueryMetricsRequest
+	(*MetricsReport)(nil),            // 22: flow.v1.MetricsReport
+	(*MetricSeries)(nil),             // 23: flow.v1.MetricSeries
+	(*MetricPoint)(nil),              // 24: flow.v1.MetricPoint
+	(*Latency)(nil),                  // 25: flow.v1.Latency
+	(*GetHealthRequest)(nil),         // 26: flow.v1.GetHealthRequest
+	(*HealthReport)(nil),             // 27: flow.v1.HealthReport
+	(*SocketHealth)(nil),             // 28: flow.v1.SocketHealth
+	(*ListMailboxesRequest)(nil),     // 29: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),    // 30: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                  // 31: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),     // 32: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),        // 33: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),       // 34: flow.v1.ListActorsResponse
+	(*GetActorRequest)(nil),          // 35: flow.v1.GetActorRequest
+	(*SetActorRequest)(nil),          // 36: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),       // 37: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                // 38: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),             // 39: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),        // 40: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),           // 41: flow.v1.UpgradeRequest
+	(*Journal)(nil),                  // 42: flow.v1.Journal
+	(*ItemsRequest)(nil),             // 43: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),            // 44: flow.v1.ItemsResponse
+	(*Position)(nil),                 // 45: flow.v1.Position
+	(*RunRequest)(nil),               // 46: flow.v1.RunRequest
+	(*SubmitResponse)(nil),           // 47: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),       // 48: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),      // 49: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),              // 50: flow.v1.SendRequest
+	(*SendItem)(nil),                 // 51: flow.v1.SendItem
+	(*SendResponse)(nil),             // 52: flow.v1.SendResponse
+	(*SendResult)(nil),               // 53: flow.v1.SendResult
+	(*WaitRequest)(nil),              // 54: flow.v1.WaitRequest
+	(*WaitItem)(nil),                 // 55: flow.v1.WaitItem
+	(*WaitResponse)(nil),             // 56: flow.v1.WaitResponse
+	(*WaitResult)(nil),               // 57: flow.v1.WaitResult
+	(*PublishRequest)(nil),           // 58: flow.v1.PublishRequest
+	(*PublishResponse)(nil),          // 59: flow.v1.PublishResponse
+	(*PublishedCall)(nil),            // 60: flow.v1.PublishedCall
+	(*StreamRequest)(nil),            // 61: flow.v1.StreamRequest
+	(*StreamResponse)(nil),           // 62: flow.v1.StreamResponse
+	(*Gate)(nil),                     // 63: flow.v1.Gate
+	(*GateInput)(nil),                // 64: flow.v1.GateInput
+	(*ResultRequest)(nil),            // 65: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),           // 66: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),          // 67: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),           // 68: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),        // 69: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),       // 70: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),      // 71: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),            // 72: flow.v1.CancelledCall
+	(*CallInfo)(nil),                 // 73: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),          // 74: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),         // 75: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                 // 76: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),           // 77: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),          // 78: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),         // 79: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),        // 80: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),              // 81: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),       // 82: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),      // 83: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                 // 84: flow.v1.Redriven
+	(*DropDeadRequest)(nil),          // 85: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),         // 86: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),         // 87: flow.v1.ListCallsRequest
+	(*Sight)(nil),                    // 88: flow.v1.Sight
+	(*ListCallsResponse)(nil),        // 89: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),         // 90: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),        // 91: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),           // 92: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),          // 93: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),            // 94: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),            // 95: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),            // 96: flow.v1.DeleteRequest
+	(*GetRequest)(nil),               // 97: flow.v1.GetRequest
+	(*ObjectResponse)(nil),           // 98: flow.v1.ObjectResponse
+	(*ListRequest)(nil),              // 99: flow.v1.ListRequest
+	(*ListResponse)(nil),             // 100: flow.v1.ListResponse
+	(*ControlRequest)(nil),           // 101: flow.v1.ControlRequest
+	(*InspectRequest)(nil),           // 102: flow.v1.InspectRequest
+	(*InspectResponse)(nil),          // 103: flow.v1.InspectResponse
+	(*Project)(nil),                  // 104: flow.v1.Project
+	(*ListSchedulesRequest)(nil),     // 105: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),    // 106: flow.v1.ListSchedulesResponse
+	(*ScheduleInfo)(nil),             // 107: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),          // 108: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),         // 109: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),               // 110: flow.v1.FlowSocket
+	(*SocketFigures)(nil),            // 111: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                 // 112: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),        // 113: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),              // 114: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                // 115: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),           // 116: flow.v1.ExplainRequest
+	(*Explanation)(nil),              // 117: flow.v1.Explanation
+	(*ListenRequest)(nil),            // 118: flow.v1.ListenRequest
+	(*Notice)(nil),                   // 119: flow.v1.Notice
+	(*LogsRequest)(nil),              // 120: flow.v1.LogsRequest
+	(*LogsResponse)(nil),             // 121: flow.v1.LogsResponse
+	(*AttemptLog)(nil),               // 122: flow.v1.AttemptLog
+	(*LogMark)(nil),                  // 123: flow.v1.LogMark
+	(*FollowRequest)(nil),            // 124: flow.v1.FollowRequest
+	(*LogPiece)(nil),                 // 125: flow.v1.LogPiece
+	(*LogPlace)(nil),                 // 126: flow.v1.LogPlace
+	(*BackupRequest)(nil),            // 127: flow.v1.BackupRequest
+	(*BackupPiece)(nil),              // 128: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),        // 129: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),             // 130: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),            // 131: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),     // 132: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),             // 133: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),           // 134: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),          // 135: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),         // 136: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),               // 137: flow.v1.Credential
+	(*WhoAmIRequest)(nil),            // 138: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                 // 139: flow.v1.Identity
+	(*CanRequest)(nil),               // 140: flow.v1.CanRequest
+	(*CanResponse)(nil),              // 141: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),          // 142: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),      // 143: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),     // 144: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),      // 145: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),     // 146: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                  // 147: flow.v1.Visitor
+	(*ClosingNote)(nil),              // 148: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),         // 149: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),        // 150: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),            // 151: flow.v1.RotateRequest
+	(*RotateResponse)(nil),           // 152: flow.v1.RotateResponse
+	(*InviteRequest)(nil),            // 153: flow.v1.InviteRequest
+	(*Invitation)(nil),               // 154: flow.v1.Invitation
+	(*JoinRequest)(nil),              // 155: flow.v1.JoinRequest
+	(*JoinResponse)(nil),             // 156: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),         // 157: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),        // 158: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                // 159: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                 // 160: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),        // 161: flow.v1.GetHistoryRequest
+	(*History)(nil),                  // 162: flow.v1.History
+	(*GetRatesRequest)(nil),          // 163: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),             // 164: flow.v1.NetworkRates
+	(*Minute)(nil),                   // 165: flow.v1.Minute
+	(*ExportRequest)(nil),            // 166: flow.v1.ExportRequest
+	(*ExportResponse)(nil),           // 167: flow.v1.ExportResponse
+	(*Seen)(nil),                     // 168: flow.v1.Seen
+	(*ComposeRequest)(nil),           // 169: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),              // 170: flow.v1.ComposePlan
+	(*ComposeChange)(nil),            // 171: flow.v1.ComposeChange
+	(*ComposeValue)(nil),             // 172: flow.v1.ComposeValue
+	(*SelectRequest)(nil),            // 173: flow.v1.SelectRequest
+	(*SelectResponse)(nil),           // 174: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),          // 175: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),         // 176: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                // 177: flow.v1.TableInfo
+	(*ColumnInfo)(nil),               // 178: flow.v1.ColumnInfo
+	(*Rates)(nil),                    // 179: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),     // 180: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),              // 181: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                // 182: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),         // 183: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),        // 184: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),            // 185: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),             // 186: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),       // 187: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),      // 188: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                   // 189: flow.v1.Commit
+	(*CommitFilesRequest)(nil),       // 190: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),      // 191: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),    // 192: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),   // 193: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),  // 194: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil), // 195: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),  // 196: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil), // 197: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),      // 198: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),     // 199: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),   // 200: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),             // 201: flow.v1.FunctionText
+	(*ViewPlaces)(nil),               // 202: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                // 203: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),      // 204: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                // 205: flow.v1.BlobUsage
+	(*BlobShare)(nil),                // 206: flow.v1.BlobShare
+	nil,                              // 207: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                              // 208: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                              // 209: flow.v1.PartInfo.CountsEntry
+	nil,                              // 210: flow.v1.SchedulerDemand.DemandEntry
+	nil,                              // 211: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                              // 212: flow.v1.RunRequest.NamedEntry
+	nil,                              // 213: flow.v1.PatchDeadRequest.SetEntry
+	nil,                              // 214: flow.v1.SlotInfo.ResourcesEntry
+	nil,                              // 215: flow.v1.Rates.SocketsEntry
+	(*Turn)(nil),                     // 216: flow.v1.Turn
+	(*TurnInput)(nil),                // 217: flow.v1.TurnInput
+	(*StepPolicy)(nil),               // 218: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                // 219: flow.v1.ErrorInfo
+	(*Arrival)(nil),                  // 220: flow.v1.Arrival
+	(*Failure)(nil),                  // 221: flow.v1.Failure
+	(*Event)(nil),                    // 222: flow.v1.Event
+	(*Arguments)(nil),                // 223: flow.v1.Arguments
+	(*Awaited)(nil),                  // 224: flow.v1.Awaited
+	(*Progress)(nil),                 // 225: flow.v1.Progress
+	(FunctionKind)(0),                // 226: flow.v1.FunctionKind
+	(*Object)(nil),                   // 227: flow.v1.Object
+	(Kind)(0),                        // 228: flow.v1.Kind
+	(*Processor)(nil),                // 229: flow.v1.Processor
+	(*Function)(nil),                 // 230: flow.v1.Function
+	(*Point)(nil),                    // 231: flow.v1.Point
+	(*SinkProgress)(nil),             // 232: flow.v1.SinkProgress
+	(*Audited)(nil),                  // 233: flow.v1.Audited
+	(*SocketPlace)(nil),              // 234: flow.v1.SocketPlace
+	(*SourceFile)(nil),               // 235: flow.v1.SourceFile
+	(*StoredCommit)(nil),             // 236: flow.v1.StoredCommit
+	(*StoredRepository)(nil),         // 237: flow.v1.StoredRepository
 }
 var file_messages_api_proto_depIdxs = []int32{
-	204, // 0: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	205, // 1: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	71,  // 2: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
-	6,   // 3: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
-	6,   // 4: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	206, // 5: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
-	11,  // 6: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	17,  // 7: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
-	18,  // 8: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	207, // 9: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	208, // 10: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
-	21,  // 11: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	22,  // 12: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	22,  // 13: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	23,  // 14: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	23,  // 15: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	26,  // 16: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	29,  // 17: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	36,  // 18: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	29,  // 19: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	37,  // 20: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	71,  // 21: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	213, // 22: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	214, // 23: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	214, // 24: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	209, // 25: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	215, // 26: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	43,  // 27: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	215, // 28: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	43,  // 29: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	49,  // 30: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	44,  // 31: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	46,  // 32: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	51,  // 33: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	216, // 34: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	53,  // 35: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	55,  // 36: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	71,  // 37: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	216, // 38: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	58,  // 39: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	43,  // 40: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	44,  // 41: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	59,  // 42: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	71,  // 43: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	216, // 44: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	60,  // 45: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	62,  // 46: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	217, // 47: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	71,  // 48: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	43,  // 49: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	70,  // 50: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	216, // 51: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	218, // 52: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	219, // 53: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	220, // 54: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	43,  // 55: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	221, // 56: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	222, // 57: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	223, // 58: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	215, // 59: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	74,  // 60: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	71,  // 61: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	210, // 62: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	79,  // 63: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	216, // 64: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	82,  // 65: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	216, // 66: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	43,  // 67: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	86,  // 68: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	71,  // 69: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	43,  // 70: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	71,  // 71: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	71,  // 72: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	224, // 73: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	225, // 74: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	224, // 75: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	225, // 76: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	225, // 77: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	43,  // 78: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	224, // 79: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	43,  // 80: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	224, // 81: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	224, // 82: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	61,  // 83: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	225, // 84: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	43,  // 85: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	224, // 86: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	43,  // 87: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	226, // 88: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	227, // 89: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	104, // 90: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	107, // 91: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	109, // 92: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	108, // 93: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	114, // 94: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	62,  // 95: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	228, // 96: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	224, // 97: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	112, // 98: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	229, // 99: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	71,  // 100: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	119, // 101: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	120, // 102: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	123, // 103: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	123, // 104: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	71,  // 105: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	120, // 106: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	43,  // 107: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	144, // 108: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	145, // 109: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	145, // 110: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	225, // 111: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	230, // 112: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	156, // 113: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	157, // 114: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	211, // 115: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	162, // 116: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	176, // 117: flow.v1.History.rates:type_name -> flow.v1.Rates
-	165, // 118: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	43,  // 119: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	225, // 120: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	165, // 121: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	168, // 122: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	43,  // 123: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	225, // 124: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	169, // 125: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	174, // 126: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	175, // 127: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	212, // 128: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	179, // 129: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	182, // 130: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	231, // 131: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	186, // 132: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	232, // 133: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	233, // 134: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	234, // 135: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	198, // 136: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	200, // 137: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	228, // 138: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	203, // 139: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	203, // 140: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	44,  // 141: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	44,  // 142: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	46,  // 143: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	48,  // 144: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	52,  // 145: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	56,  // 146: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	59,  // 147: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	63,  // 148: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	64,  // 149: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	66,  // 150: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	85,  // 151: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	88,  // 152: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	90,  // 153: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	67,  // 154: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	68,  // 155: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	72,  // 156: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	177, // 157: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	75,  // 158: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	76,  // 159: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	77,  // 160: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	80,  // 161: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	83,  // 162: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	113, // 163: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	115, // 164: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	117, // 165: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	121, // 166: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	92,  // 167: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	93,  // 168: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	94,  // 169: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	95,  // 170: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	97,  // 171: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	95,  // 172: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	99,  // 173: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	100, // 174: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	102, // 175: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	105, // 176: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	110, // 177: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	154, // 178: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	158, // 179: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	160, // 180: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	180, // 181: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	183, // 182: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	184, // 183: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	195, // 184: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	187, // 185: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	189, // 186: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	191, // 187: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	193, // 188: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	197, // 189: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	201, // 190: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	124, // 191: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	126, // 192: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	127, // 193: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	128, // 194: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	129, // 195: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	130, // 196: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	131, // 197: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	133, // 198: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	135, // 199: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	137, // 200: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	139, // 201: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	140, // 202: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	150, // 203: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	152, // 204: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	146, // 205: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	148, // 206: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	142, // 207: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	12,  // 208: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	13,  // 209: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	13,  // 210: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	14,  // 211: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	7,   // 212: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	4,   // 213: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	44,  // 214: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	9,   // 215: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	0,   // 216: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	2,   // 217: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	27,  // 218: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	30,  // 219: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	31,  // 220: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	33,  // 221: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	34,  // 222: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	35,  // 223: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	38,  // 224: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	39,  // 225: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	41,  // 226: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	19,  // 227: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	19,  // 228: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 229: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	15,  // 230: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	170, // 231: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	172, // 232: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	163, // 233: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	166, // 234: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	166, // 235: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	71,  // 236: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	45,  // 237: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	47,  // 238: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	50,  // 239: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	54,  // 240: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	57,  // 241: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	60,  // 242: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	71,  // 243: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	65,  // 244: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	71,  // 245: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	87,  // 246: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	89,  // 247: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	91,  // 248: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	71,  // 249: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	69,  // 250: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	73,  // 251: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	178, // 252: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	74,  // 253: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	74,  // 254: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	78,  // 255: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	81,  // 256: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	84,  // 257: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	114, // 258: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	116, // 259: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	118, // 260: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	122, // 261: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	96,  // 262: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	96,  // 263: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	96,  // 264: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	96,  // 265: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	98,  // 266: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	96,  // 267: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	96,  // 268: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	101, // 269: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	103, // 270: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	106, // 271: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	111, // 272: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	155, // 273: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	159, // 274: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	161, // 275: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	181, // 276: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	96,  // 277: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	185, // 278: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	196, // 279: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	188, // 280: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	190, // 281: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	192, // 282: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	194, // 283: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	104, // 284: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	202, // 285: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	125, // 286: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	96,  // 287: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	96,  // 288: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	96,  // 289: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	96,  // 290: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	134, // 291: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	132, // 292: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	134, // 293: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	136, // 294: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	138, // 295: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	134, // 296: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	141, // 297: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	151, // 298: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	153, // 299: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	147, // 300: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	149, // 301: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	143, // 302: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	45,  // 303: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	71,  // 304: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	71,  // 305: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	71,  // 306: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	8,   // 307: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	5,   // 308: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	5,   // 309: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	10,  // 310: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	1,   // 311: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	3,   // 312: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	28,  // 313: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	29,  // 314: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	32,  // 315: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	36,  // 316: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	36,  // 317: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	36,  // 318: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	40,  // 319: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	40,  // 320: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	42,  // 321: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	20,  // 322: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	20,  // 323: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	25,  // 324: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	16,  // 325: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	171, // 326: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	173, // 327: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	164, // 328: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	167, // 329: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	167, // 330: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	236, // [236:331] is the sub-list for method output_type
-	141, // [141:236] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	207, // 0: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	208, // 1: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	73,  // 2: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	8,   // 3: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
+	8,   // 4: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
+	209, // 5: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	13,  // 6: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	19,  // 7: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
+	20,  // 8: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
+	210, // 9: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	211, // 10: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	23,  // 11: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
+	24,  // 12: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	24,  // 13: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	25,  // 14: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	25,  // 15: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	28,  // 16: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	31,  // 17: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	38,  // 18: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	31,  // 19: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	39,  // 20: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	73,  // 21: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	216, // 22: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	217, // 23: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	217, // 24: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	212, // 25: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	218, // 26: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	45,  // 27: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	218, // 28: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	45,  // 29: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	51,  // 30: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	46,  // 31: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	48,  // 32: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	53,  // 33: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	219, // 34: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	55,  // 35: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	57,  // 36: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	73,  // 37: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	219, // 38: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	60,  // 39: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	45,  // 40: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	46,  // 41: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	61,  // 42: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	73,  // 43: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	219, // 44: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	62,  // 45: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	64,  // 46: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	220, // 47: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	73,  // 48: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	45,  // 49: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	72,  // 50: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	219, // 51: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	221, // 52: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	222, // 53: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	223, // 54: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	45,  // 55: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	224, // 56: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	225, // 57: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	226, // 58: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	218, // 59: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	76,  // 60: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	73,  // 61: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	213, // 62: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	81,  // 63: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	219, // 64: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	84,  // 65: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	219, // 66: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	45,  // 67: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	88,  // 68: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	73,  // 69: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	45,  // 70: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	73,  // 71: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	73,  // 72: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	227, // 73: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	228, // 74: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	227, // 75: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	228, // 76: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	228, // 77: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	45,  // 78: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	227, // 79: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	45,  // 80: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	227, // 81: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	227, // 82: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	63,  // 83: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	228, // 84: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	45,  // 85: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	227, // 86: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	45,  // 87: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	229, // 88: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	230, // 89: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	104, // 90: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	107, // 91: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	110, // 92: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	112, // 93: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	111, // 94: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	117, // 95: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	64,  // 96: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	231, // 97: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	227, // 98: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	115, // 99: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	232, // 100: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	73,  // 101: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	122, // 102: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	123, // 103: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	126, // 104: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	126, // 105: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	73,  // 106: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	123, // 107: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	45,  // 108: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	147, // 109: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	148, // 110: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	148, // 111: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	228, // 112: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	233, // 113: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	159, // 114: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	160, // 115: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	214, // 116: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	165, // 117: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	179, // 118: flow.v1.History.rates:type_name -> flow.v1.Rates
+	168, // 119: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	45,  // 120: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	228, // 121: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	168, // 122: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	171, // 123: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	45,  // 124: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	228, // 125: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	172, // 126: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	177, // 127: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	178, // 128: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	215, // 129: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	182, // 130: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	185, // 131: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	234, // 132: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	189, // 133: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	235, // 134: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	236, // 135: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	237, // 136: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	201, // 137: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	203, // 138: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	231, // 139: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	206, // 140: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	206, // 141: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	46,  // 142: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	46,  // 143: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	48,  // 144: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	50,  // 145: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	54,  // 146: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	58,  // 147: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	61,  // 148: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	65,  // 149: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	66,  // 150: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	68,  // 151: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	87,  // 152: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	90,  // 153: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	92,  // 154: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	69,  // 155: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	70,  // 156: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	74,  // 157: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	180, // 158: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	77,  // 159: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	78,  // 160: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	79,  // 161: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	82,  // 162: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	85,  // 163: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	116, // 164: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	118, // 165: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	120, // 166: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	124, // 167: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 168: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	94,  // 169: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	95,  // 170: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	96,  // 171: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	97,  // 172: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	99,  // 173: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	97,  // 174: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	101, // 175: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	102, // 176: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	105, // 177: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	108, // 178: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	113, // 179: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	157, // 180: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	161, // 181: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	163, // 182: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	183, // 183: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	186, // 184: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	187, // 185: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	198, // 186: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	190, // 187: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	192, // 188: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	194, // 189: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	196, // 190: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	200, // 191: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	204, // 192: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	127, // 193: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	129, // 194: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	130, // 195: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	131, // 196: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	132, // 197: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	133, // 198: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	134, // 199: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	136, // 200: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	138, // 201: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	140, // 202: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	142, // 203: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	143, // 204: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	153, // 205: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	155, // 206: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	149, // 207: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	151, // 208: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	145, // 209: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 210: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 211: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 212: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 213: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	9,   // 214: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 215: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	46,  // 216: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 217: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 218: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 219: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	29,  // 220: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	32,  // 221: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	33,  // 222: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	35,  // 223: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	36,  // 224: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	37,  // 225: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	40,  // 226: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	41,  // 227: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	43,  // 228: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	21,  // 229: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	21,  // 230: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	26,  // 231: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	17,  // 232: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	173, // 233: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	175, // 234: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	166, // 235: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	169, // 236: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	169, // 237: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	73,  // 238: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	47,  // 239: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	49,  // 240: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	52,  // 241: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	56,  // 242: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	59,  // 243: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	62,  // 244: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	73,  // 245: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	67,  // 246: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	73,  // 247: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	89,  // 248: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	91,  // 249: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	93,  // 250: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	73,  // 251: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	71,  // 252: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	75,  // 253: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	181, // 254: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	76,  // 255: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	76,  // 256: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	80,  // 257: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	83,  // 258: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	86,  // 259: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	117, // 260: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	119, // 261: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	121, // 262: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	125, // 263: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 264: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	98,  // 265: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	98,  // 266: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	98,  // 267: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	98,  // 268: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	100, // 269: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	98,  // 270: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	98,  // 271: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	103, // 272: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	106, // 273: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	109, // 274: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	114, // 275: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	158, // 276: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	162, // 277: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	164, // 278: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	184, // 279: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	98,  // 280: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	188, // 281: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	199, // 282: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	191, // 283: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	193, // 284: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	195, // 285: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	197, // 286: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	107, // 287: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	205, // 288: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	128, // 289: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	98,  // 290: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	98,  // 291: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	98,  // 292: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	98,  // 293: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	137, // 294: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	135, // 295: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	137, // 296: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	139, // 297: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	141, // 298: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	137, // 299: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	144, // 300: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	154, // 301: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	156, // 302: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	150, // 303: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	152, // 304: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	146, // 305: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	47,  // 306: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	73,  // 307: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	73,  // 308: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	73,  // 309: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	10,  // 310: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 311: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 312: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 313: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 314: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 315: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	30,  // 316: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	31,  // 317: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	34,  // 318: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	38,  // 319: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	38,  // 320: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	38,  // 321: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	42,  // 322: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	42,  // 323: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	44,  // 324: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	22,  // 325: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	22,  // 326: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	27,  // 327: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	18,  // 328: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	174, // 329: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	176, // 330: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	167, // 331: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	170, // 332: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	170, // 333: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	238, // [238:334] is the sub-list for method output_type
+	142, // [142:238] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -17477,25 +17670,25 @@ func file_messages_api_proto_init() {
 	}
 	file_messages_commands_proto_init()
 	file_messages_model_proto_init()
-	file_messages_api_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[27].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[30].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[35].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[44].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[56].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[71].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[93].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[161].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[32].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[36].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[37].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[46].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[58].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[73].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[95].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[110].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[164].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   213,
+			NumMessages:   216,
 			NumExtensions: 0,
 			NumServices:   12,
 		},

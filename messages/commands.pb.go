@@ -9145,7 +9145,9 @@ type Function struct {
 	// Set if the function is a webhook.
 	Webhook *Webhook `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	// The JSON Schema of the named arguments, as in Task.input_schema.
-	InputSchema   string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	InputSchema string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	// The edition of the function's project, as in Task.edition.
+	Edition       uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9255,6 +9257,13 @@ func (x *Function) GetInputSchema() string {
 		return x.InputSchema
 	}
 	return ""
+}
+
+func (x *Function) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
 }
 
 type Parameter struct {
@@ -13504,7 +13513,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04node\x18\x04 \x01(\tR\x04node\x12\x18\n" +
 	"\alimited\x18\x05 \x01(\bR\alimited\x12\x18\n" +
-	"\achecked\x18\x06 \x01(\x04R\achecked\"\xe9\x02\n" +
+	"\achecked\x18\x06 \x01(\x04R\achecked\"\x84\x03\n" +
 	"\bFunction\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03doc\x18\x02 \x01(\tR\x03doc\x12\x16\n" +
@@ -13518,7 +13527,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bsettings\x18\x17 \x03(\v2\x10.flow.v1.SettingR\bsettings\x12\x18\n" +
 	"\aretired\x18\x18 \x01(\bR\aretired\x12*\n" +
 	"\awebhook\x18\x19 \x01(\v2\x10.flow.v1.WebhookR\awebhook\x12\"\n" +
-	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\"\xa2\x01\n" +
+	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\x19\n" +
+	"\aedition\x18\x8c\x01 \x01(\rR\aedition\"\xa2\x01\n" +
 	"\tParameter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.ArgumentKindR\x04kind\x12\x1f\n" +

@@ -29,6 +29,9 @@ type Environment struct {
 	Manifest   string   // of a Node.js app, as JSON: what its workers report
 	Env        []string // the processor's variables that are not secret: VARIABLE=VALUE
 
+	Edition uint32 // from the project's [tool.elasticcode] table; 0 if it has no table
+	Root    string // the folder that contains the table, relative to Dir
+
 	FixedHashes bool // Python must hash strings identically in every worker, for durable functions
 	LogMarks    bool // workers mark log records in their output; see SplitLog
 

@@ -327,3 +327,7 @@ const LevelSwitchBranches = 10
 
 // LevelWorkflowBytes is the first level at which the network has a byte limit, which also applies to workflows.
 const LevelWorkflowBytes = 10
+
+// LevelProjects is the first level at which a project can have a [tool.elasticcode] table, tasks have an
+// edition, and apps have code overrides.
+const LevelProjects = 10

@@ -2415,7 +2415,10 @@ type Task struct {
 	Webhook *Webhook `protobuf:"bytes,12,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	// A JSON Schema (2020-12) of the function's named arguments, derived from its signature and its
 	// docstring. It describes the input, and calls are not validated against it.
-	InputSchema   string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	InputSchema string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	// The edition in the `[tool.elasticcode]` table of the function's project. 0 if the project has
+	// no such table, in which case it uses edition 1.
+	Edition       uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2539,6 +2542,13 @@ func (x *Task) GetInputSchema() string {
 		return x.InputSchema
 	}
 	return ""
+}
+
+func (x *Task) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
 }
 
 // The settings of a function that receives HTTP requests at `/_hooks/SOCKET`.
@@ -5431,7 +5441,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tprocessor\x18\x06 \x01(\tR\tprocessor\x12&\n" +
 	"\vdescription\x18\a \x01(\tB\x04\x98\xb5\x18\x01R\vdescription\x12\x14\n" +
 	"\x05added\x18\b \x01(\x04R\x05added\x12\x14\n" +
-	"\x05place\x18\t \x01(\rR\x05place\"\x89\x03\n" +
+	"\x05place\x18\t \x01(\rR\x05place\"\xa4\x03\n" +
 	"\x04Task\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06module\x18\x02 \x01(\tR\x06module\x12\x18\n" +
@@ -5446,7 +5456,8 @@ const file_messages_model_proto_rawDesc = "" +
 	" \x03(\v2\x10.flow.v1.SettingR\bsettings\x12\x18\n" +
 	"\aretired\x18\v \x01(\bR\aretired\x12*\n" +
 	"\awebhook\x18\f \x01(\v2\x10.flow.v1.WebhookR\awebhook\x12\"\n" +
-	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\"i\n" +
+	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\x19\n" +
+	"\aedition\x18\x8c\x01 \x01(\rR\aedition\"i\n" +
 	"\aWebhook\x12\x16\n" +
 	"\x06verify\x18\x01 \x01(\tR\x06verify\x12\x18\n" +
 	"\asecrets\x18\x02 \x03(\tR\asecrets\x12\x12\n" +

@@ -114,6 +114,8 @@ var methods = map[string]Rule{
 	tasks + "Send":        {who: authenticated}, // each item is checked as a Submit or SubmitBatch
 	tasks + "Wait":        {who: authenticated}, // each item is checked as a Result
 
+	tasks + "GetEdition": socket[*messages.GetEditionRequest](RunTask),
+
 	tasks + "Result":  call[*messages.ResultRequest](readSocket),
 	tasks + "Results": requires(func(m *messages.ResultsRequest) []Need { return []Need{onCall(m.First, readSocket)} }),
 	tasks + "GetCall": call[*messages.GetCallRequest](readSocket),

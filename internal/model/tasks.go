@@ -81,6 +81,9 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 		if FeatureLevel(c) >= messages.LevelInputSchemas {
 			task.InputSchema = f.InputSchema
 		}
+		if FeatureLevel(c) >= messages.LevelProjects {
+			task.Edition = f.Edition
+		}
 		task.Gitrepo, _ = withoutCredentials(processor.GetProcessor().Gitrepo)
 		o := c.made(processor, messages.Kind_KIND_TASK, id, processor.Name+"."+f.Name)
 		o.Spec = &messages.Object_Task{Task: task}

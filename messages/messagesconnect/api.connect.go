@@ -109,6 +109,8 @@ const (
 	TasksLogsProcedure = "/flow.v1.Tasks/Logs"
 	// TasksFollowProcedure is the fully-qualified name of the Tasks's Follow RPC.
 	TasksFollowProcedure = "/flow.v1.Tasks/Follow"
+	// TasksGetEditionProcedure is the fully-qualified name of the Tasks's GetEdition RPC.
+	TasksGetEditionProcedure = "/flow.v1.Tasks/GetEdition"
 	// ObjectsCreateProcedure is the fully-qualified name of the Objects's Create RPC.
 	ObjectsCreateProcedure = "/flow.v1.Objects/Create"
 	// ObjectsUpdateProcedure is the fully-qualified name of the Objects's Update RPC.
@@ -315,6 +317,9 @@ type TasksClient interface {
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
 	// Streams a call's output. Sends the output so far, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest]) (*connect.ServerStreamForClient[messages.LogPiece], error)
+	// Returns the edition of the code that a socket runs. The edition decides how values are
+	// converted. Requires only the permission to call the socket.
+	GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error)
 }
 
 // NewTasksClient constructs a client for the flow.v1.Tasks service. By default, it uses the Connect
@@ -484,6 +489,12 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			connect.WithSchema(tasksMethods.ByName("Follow")),
 			connect.WithClientOptions(opts...),
 		),
+		getEdition: connect.NewClient[messages.GetEditionRequest, messages.GetEditionResponse](
+			httpClient,
+			baseURL+TasksGetEditionProcedure,
+			connect.WithSchema(tasksMethods.ByName("GetEdition")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -515,6 +526,7 @@ type tasksClient struct {
 	listen        *connect.Client[messages.ListenRequest, messages.Notice]
 	logs          *connect.Client[messages.LogsRequest, messages.LogsResponse]
 	follow        *connect.Client[messages.FollowRequest, messages.LogPiece]
+	getEdition    *connect.Client[messages.GetEditionRequest, messages.GetEditionResponse]
 }
 
 // Run calls flow.v1.Tasks.Run.
@@ -647,6 +659,11 @@ func (c *tasksClient) Follow(ctx context.Context, req *connect.Request[messages.
 	return c.follow.CallServerStream(ctx, req)
 }
 
+// GetEdition calls flow.v1.Tasks.GetEdition.
+func (c *tasksClient) GetEdition(ctx context.Context, req *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error) {
+	return c.getEdition.CallUnary(ctx, req)
+}
+
 // TasksHandler is an implementation of the flow.v1.Tasks service.
 type TasksHandler interface {
 	// Submits a call and waits for it to complete. If the call fails, the response has the state
@@ -710,6 +727,9 @@ type TasksHandler interface {
 	Logs(context.Context, *connect.Request[messages.LogsRequest]) (*connect.Response[messages.LogsResponse], error)
 	// Streams a call's output. Sends the output so far, and then new output until the call completes.
 	Follow(context.Context, *connect.Request[messages.FollowRequest], *connect.ServerStream[messages.LogPiece]) error
+	// Returns the edition of the code that a socket runs. The edition decides how values are
+	// converted. Requires only the permission to call the socket.
+	GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error)
 }
 
 // NewTasksHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -875,6 +895,12 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		connect.WithSchema(tasksMethods.ByName("Follow")),
 		connect.WithHandlerOptions(opts...),
 	)
+	tasksGetEditionHandler := connect.NewUnaryHandler(
+		TasksGetEditionProcedure,
+		svc.GetEdition,
+		connect.WithSchema(tasksMethods.ByName("GetEdition")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Tasks/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case TasksRunProcedure:
@@ -929,6 +955,8 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksLogsHandler.ServeHTTP(w, r)
 		case TasksFollowProcedure:
 			tasksFollowHandler.ServeHTTP(w, r)
+		case TasksGetEditionProcedure:
+			tasksGetEditionHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1040,6 +1068,10 @@ func (UnimplementedTasksHandler) Logs(context.Context, *connect.Request[messages
 
 func (UnimplementedTasksHandler) Follow(context.Context, *connect.Request[messages.FollowRequest], *connect.ServerStream[messages.LogPiece]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.Follow is not implemented"))
+}
+
+func (UnimplementedTasksHandler) GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.GetEdition is not implemented"))
 }
 
 // ObjectsClient is a client for the flow.v1.Objects service.

@@ -38,7 +38,11 @@ type function struct {
 	options   int    // see optionsPosition
 	saved     string // the document of a saved workflow
 	class     string // for an actor's method, the processor's ID and the class's name
+	edition   uint32 // as in Task.edition
 }
+
+// Edition returns the edition of the socket's code. Code without a project table uses edition 1.
+func (s *Socket) Edition() uint32 { return max(s.edition, 1) }
 
 // Lane returns a name that is equal for sockets whose calls must stay in one order.
 func (s *Socket) Lane() string { return cmp.Or(s.class, s.ID) }
@@ -152,7 +156,7 @@ func targetOf(view kv.View, name string, functionOf func(socket *messages.Object
 func readFunction(view kv.View, socket *messages.Object) (f function) {
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 	task, ok := model.TaskOf(view, socket)
-	f.retired = task.GetTask().GetRetired()
+	f.retired, f.edition = task.GetTask().GetRetired(), task.GetTask().GetEdition()
 	if task.GetTask().GetKind().Method() {
 		class, _ := messages.SplitMethod(task.GetTask().GetFunction())
 		f.class = socket.GetSocket().GetProcessor() + "/" + class

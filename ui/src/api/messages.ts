@@ -28,6 +28,7 @@ export interface Methods {
   "Tasks/Listen": { request: ListenRequest; response: Notice };
   "Tasks/Logs": { request: LogsRequest; response: LogsResponse };
   "Tasks/Follow": { request: FollowRequest; response: LogPiece };
+  "Tasks/GetEdition": { request: GetEditionRequest; response: GetEditionResponse };
   "Objects/Create": { request: CreateRequest; response: ObjectResponse };
   "Objects/Update": { request: UpdateRequest; response: ObjectResponse };
   "Objects/Delete": { request: DeleteRequest; response: ObjectResponse };
@@ -702,6 +703,14 @@ export interface LogPiece {
   marks?: LogMark[];
 }
 
+export interface GetEditionRequest {
+  socket?: string;
+}
+
+export interface GetEditionResponse {
+  edition?: number;
+}
+
 export interface CreateRequest {
   object?: Object;
 }
@@ -930,6 +939,7 @@ export interface Task {
   retired?: boolean;
   webhook?: Webhook;
   inputSchema?: string;
+  edition?: number;
 }
 
 export interface Setting {
@@ -1256,6 +1266,7 @@ export interface InspectRequest {
 export interface InspectResponse {
   commit?: string;
   functions?: Function[];
+  project?: Project;
 }
 
 export interface Function {
@@ -1270,6 +1281,7 @@ export interface Function {
   retired?: boolean;
   webhook?: Webhook;
   inputSchema?: string;
+  edition?: number;
 }
 
 export interface Parameter {
@@ -1278,6 +1290,13 @@ export interface Parameter {
   hasDefault?: boolean;
   defaultText?: string;
   type?: string;
+}
+
+export interface Project {
+  file?: string;
+  module?: string;
+  app?: string;
+  edition?: number;
 }
 
 export interface ListSchedulesRequest {

@@ -1,0 +1,18 @@
+package tasks
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// GetEdition returns the edition of the code that a socket runs.
+func (t *Service) GetEdition(ctx context.Context, request *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error) {
+	socket, err := t.sockets.FindLatest(ctx, "read edition of", request.Msg.Socket) // clients cache the response
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&messages.GetEditionResponse{Edition: socket.Edition()}), nil
+}
