@@ -5205,7 +5205,7 @@ var File_messages_model_proto protoreflect.FileDescriptor
 
 const file_messages_model_proto_rawDesc = "" +
 	"\n" +
-	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xde\t\n" +
+	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xe2\t\n" +
 	"\x06Object\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -5213,9 +5213,9 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x05owner\x18\x04 \x01(\tR\x05owner\x12\x18\n" +
 	"\acreated\x18\x05 \x01(\x03R\acreated\x12 \n" +
 	"\vlastupdated\x18\x06 \x01(\x03R\vlastupdated\x12\x16\n" +
-	"\x06status\x18\a \x01(\tR\x06status\x12)\n" +
-	"\x10requested_status\x18\b \x01(\tR\x0frequestedStatus\x12\x18\n" +
-	"\aenabled\x18\t \x01(\bR\aenabled\x12\x18\n" +
+	"\x06status\x18\a \x01(\tR\x06status\x12+\n" +
+	"\x10requested_status\x18\b \x01(\tB\x00R\x0frequestedStatus\x12\x1a\n" +
+	"\aenabled\x18\t \x01(\bB\x00R\aenabled\x12\x18\n" +
 	"\aversion\x18\n" +
 	" \x01(\x04R\aversion\x12\x18\n" +
 	"\amessage\x18\v \x01(\tR\amessage\x12\x1a\n" +
@@ -5266,7 +5266,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xb1\x15\n" +
+	"\"\xb5\x15\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -5307,8 +5307,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tpartition\x18\x1f \x01(\rR\tpartition\x12\x1c\n" +
 	"\tshortfall\x18  \x01(\x05R\tshortfall\x12\x1c\n" +
 	"\x06python\x18! \x01(\tB\x04\x98\xb5\x18\x01R\x06python\x12 \n" +
-	"\bpassword\x18\" \x01(\tB\x04\x98\xb5\x18\x01R\bpassword\x12!\n" +
-	"\fbuiltin_echo\x18# \x01(\bR\vbuiltinEcho\x12\x1c\n" +
+	"\bpassword\x18\" \x01(\tB\x04\x98\xb5\x18\x01R\bpassword\x12#\n" +
+	"\fbuiltin_echo\x18# \x01(\bB\x00R\vbuiltinEcho\x12\x1c\n" +
 	"\trestarted\x18$ \x01(\x04R\trestarted\x12'\n" +
 	"\aserving\x18( \x01(\v2\r.flow.v1.CodeR\aserving\x12\x16\n" +
 	"\x06proven\x18) \x01(\bR\x06proven\x12\x19\n" +
@@ -5350,8 +5350,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bwarnings\x18\xb1\x01 \x03(\tR\bwarnings\x12\x17\n" +
 	"\x03env\x18\xb2\x01 \x03(\tB\x04\x98\xb5\x18\x01R\x03env\x12(\n" +
 	"\fpublic_hooks\x18\xb3\x01 \x01(\bB\x04\x98\xb5\x18\x01R\vpublicHooks\x12*\n" +
-	"\rbuild_secrets\x18\xbe\x01 \x03(\tB\x04\x98\xb5\x18\x01R\fbuildSecrets\x120\n" +
-	"\x13requested_partition\x18\xc8\x01 \x01(\rR\x12requestedPartition\x1a<\n" +
+	"\rbuild_secrets\x18\xbe\x01 \x03(\tB\x04\x98\xb5\x18\x01R\fbuildSecrets\x122\n" +
+	"\x13requested_partition\x18\xc8\x01 \x01(\rB\x00R\x12requestedPartition\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
@@ -5376,12 +5376,12 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xd6\v\n" +
-	"\x06Socket\x12\x1c\n" +
-	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xda\v\n" +
+	"\x06Socket\x12\x1e\n" +
+	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
-	"\x04task\x18\x03 \x01(\tR\x04task\x12\x1a\n" +
-	"\bfunction\x18\x04 \x01(\tR\bfunction\x12\x1c\n" +
+	"\x04task\x18\x03 \x01(\tR\x04task\x12\x1c\n" +
+	"\bfunction\x18\x04 \x01(\tB\x00R\bfunction\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x18\n" +
 	"\x04wait\x18\x06 \x01(\bB\x04\x98\xb5\x18\x01R\x04wait\x12)\n" +
 	"\rschedule_type\x18\a \x01(\tB\x04\x98\xb5\x18\x01R\fscheduleType\x12\"\n" +

@@ -77,6 +77,377 @@ func (CommandGroup) EnumDescriptor() ([]byte, []int) {
 	return file_messages_options_proto_rawDescGZIP(), []int{0}
 }
 
+// The syntax of a value.
+type SettingOptions_Form int32
+
+const (
+	SettingOptions_TEXT         SettingOptions_Form = 0
+	SettingOptions_PROSE        SettingOptions_Form = 1 // text that can have several lines
+	SettingOptions_NUMBER       SettingOptions_Form = 2 // a whole number that is not negative
+	SettingOptions_SIZE         SettingOptions_Form = 3 // bytes
+	SettingOptions_CPUS         SettingOptions_Form = 4 // stored in thousandths
+	SettingOptions_BOOLEAN      SettingOptions_Form = 5
+	SettingOptions_SWITCH       SettingOptions_Form = 6 // a boolean whose flag needs no value
+	SettingOptions_DURATION     SettingOptions_Form = 7 // stored in milliseconds
+	SettingOptions_INTERVAL     SettingOptions_Form = 8 // a duration that is stored in seconds
+	SettingOptions_RATE         SettingOptions_Form = 9
+	SettingOptions_CHOICE       SettingOptions_Form = 10
+	SettingOptions_LIST         SettingOptions_Form = 11
+	SettingOptions_PAIRS        SettingOptions_Form = 12 // a list of KEY=VALUE
+	SettingOptions_JSON         SettingOptions_Form = 13
+	SettingOptions_CRON         SettingOptions_Form = 14
+	SettingOptions_ZONE         SettingOptions_Form = 15
+	SettingOptions_REPOSITORY   SettingOptions_Form = 16
+	SettingOptions_REQUIREMENTS SettingOptions_Form = 17
+	SettingOptions_RESOURCES    SettingOptions_Form = 18
+	SettingOptions_ENDPOINT     SettingOptions_Form = 19
+	SettingOptions_CONCURRENCY  SettingOptions_Form = 20
+	SettingOptions_PRIVILEGES   SettingOptions_Form = 21
+	SettingOptions_OVERRIDES    SettingOptions_Form = 22
+	SettingOptions_MIXINS       SettingOptions_Form = 23
+)
+
+// Enum value maps for SettingOptions_Form.
+var (
+	SettingOptions_Form_name = map[int32]string{
+		0:  "TEXT",
+		1:  "PROSE",
+		2:  "NUMBER",
+		3:  "SIZE",
+		4:  "CPUS",
+		5:  "BOOLEAN",
+		6:  "SWITCH",
+		7:  "DURATION",
+		8:  "INTERVAL",
+		9:  "RATE",
+		10: "CHOICE",
+		11: "LIST",
+		12: "PAIRS",
+		13: "JSON",
+		14: "CRON",
+		15: "ZONE",
+		16: "REPOSITORY",
+		17: "REQUIREMENTS",
+		18: "RESOURCES",
+		19: "ENDPOINT",
+		20: "CONCURRENCY",
+		21: "PRIVILEGES",
+		22: "OVERRIDES",
+		23: "MIXINS",
+	}
+	SettingOptions_Form_value = map[string]int32{
+		"TEXT":         0,
+		"PROSE":        1,
+		"NUMBER":       2,
+		"SIZE":         3,
+		"CPUS":         4,
+		"BOOLEAN":      5,
+		"SWITCH":       6,
+		"DURATION":     7,
+		"INTERVAL":     8,
+		"RATE":         9,
+		"CHOICE":       10,
+		"LIST":         11,
+		"PAIRS":        12,
+		"JSON":         13,
+		"CRON":         14,
+		"ZONE":         15,
+		"REPOSITORY":   16,
+		"REQUIREMENTS": 17,
+		"RESOURCES":    18,
+		"ENDPOINT":     19,
+		"CONCURRENCY":  20,
+		"PRIVILEGES":   21,
+		"OVERRIDES":    22,
+		"MIXINS":       23,
+	}
+)
+
+func (x SettingOptions_Form) Enum() *SettingOptions_Form {
+	p := new(SettingOptions_Form)
+	*p = x
+	return p
+}
+
+func (x SettingOptions_Form) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SettingOptions_Form) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_options_proto_enumTypes[1].Descriptor()
+}
+
+func (SettingOptions_Form) Type() protoreflect.EnumType {
+	return &file_messages_options_proto_enumTypes[1]
+}
+
+func (x SettingOptions_Form) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SettingOptions_Form.Descriptor instead.
+func (SettingOptions_Form) EnumDescriptor() ([]byte, []int) {
+	return file_messages_options_proto_rawDescGZIP(), []int{0, 0}
+}
+
+type SettingOptions_Decorator int32
+
+const (
+	SettingOptions_DECORATOR_UNSPECIFIED SettingOptions_Decorator = 0
+	SettingOptions_TASK                  SettingOptions_Decorator = 1
+	SettingOptions_DURABLE               SettingOptions_Decorator = 2
+	SettingOptions_ACTOR                 SettingOptions_Decorator = 3
+)
+
+// Enum value maps for SettingOptions_Decorator.
+var (
+	SettingOptions_Decorator_name = map[int32]string{
+		0: "DECORATOR_UNSPECIFIED",
+		1: "TASK",
+		2: "DURABLE",
+		3: "ACTOR",
+	}
+	SettingOptions_Decorator_value = map[string]int32{
+		"DECORATOR_UNSPECIFIED": 0,
+		"TASK":                  1,
+		"DURABLE":               2,
+		"ACTOR":                 3,
+	}
+)
+
+func (x SettingOptions_Decorator) Enum() *SettingOptions_Decorator {
+	p := new(SettingOptions_Decorator)
+	*p = x
+	return p
+}
+
+func (x SettingOptions_Decorator) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SettingOptions_Decorator) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_options_proto_enumTypes[2].Descriptor()
+}
+
+func (SettingOptions_Decorator) Type() protoreflect.EnumType {
+	return &file_messages_options_proto_enumTypes[2]
+}
+
+func (x SettingOptions_Decorator) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SettingOptions_Decorator.Descriptor instead.
+func (SettingOptions_Decorator) EnumDescriptor() ([]byte, []int) {
+	return file_messages_options_proto_rawDescGZIP(), []int{0, 1}
+}
+
+// SettingOptions declare a setting of a socket or a processor. tools/genproto writes the tables for
+// flags, compose keys, decorators, the console and docs/reference/settings.md from them.
+type SettingOptions struct {
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	Name          string                     `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`       // in snake case
+	Aliases       []string                   `protobuf:"bytes,2,rep,name=aliases,proto3" json:"aliases,omitempty"` // other spellings, which are never removed
+	Short         string                     `protobuf:"bytes,3,opt,name=short,proto3" json:"short,omitempty"`     // the short flag, without its dash
+	Form          SettingOptions_Form        `protobuf:"varint,4,opt,name=form,proto3,enum=flow.SettingOptions_Form" json:"form,omitempty"`
+	Choices       []string                   `protobuf:"bytes,5,rep,name=choices,proto3" json:"choices,omitempty"`
+	Default       string                     `protobuf:"bytes,6,opt,name=default,proto3" json:"default,omitempty"` // if it is not the field's zero value
+	None          string                     `protobuf:"bytes,7,opt,name=none,proto3" json:"none,omitempty"`       // a value that is the same as omitting the setting
+	Topic         string                     `protobuf:"bytes,8,opt,name=topic,proto3" json:"topic,omitempty"`     // one of the topics in tools/genproto/settings.go
+	Order         uint32                     `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`    // the position in exported compose files, and within the topic
+	Help          string                     `protobuf:"bytes,10,opt,name=help,proto3" json:"help,omitempty"`      // defaults to the field's comment
+	Decorators    []SettingOptions_Decorator `protobuf:"varint,11,rep,packed,name=decorators,proto3,enum=flow.SettingOptions_Decorator" json:"decorators,omitempty"`
+	Required      bool                       `protobuf:"varint,12,opt,name=required,proto3" json:"required,omitempty"`                       // `flowcli add` needs the flag
+	UpdateOnly    bool                       `protobuf:"varint,13,opt,name=update_only,json=updateOnly,proto3" json:"update_only,omitempty"` // `flowcli add` does not have the flag
+	NoFlag        bool                       `protobuf:"varint,14,opt,name=no_flag,json=noFlag,proto3" json:"no_flag,omitempty"`
+	NoKey         bool                       `protobuf:"varint,15,opt,name=no_key,json=noKey,proto3" json:"no_key,omitempty"`                   // compose files cannot set it
+	NoEffect      bool                       `protobuf:"varint,16,opt,name=no_effect,json=noEffect,proto3" json:"no_effect,omitempty"`          // accepted for compatibility, and hidden in help
+	ApiOnly       bool                       `protobuf:"varint,17,opt,name=api_only,json=apiOnly,proto3" json:"api_only,omitempty"`             // users do not write the field, so it needs no other option
+	Kept          bool                       `protobuf:"varint,18,opt,name=kept,proto3" json:"kept,omitempty"`                                  // a compose file that omits it keeps the current value
+	SelectsCode   bool                       `protobuf:"varint,19,opt,name=selects_code,json=selectsCode,proto3" json:"selects_code,omitempty"` // a change requires reading the repository
+	Label         string                     `protobuf:"bytes,20,opt,name=label,proto3" json:"label,omitempty"`                                 // if set, the console's form has a field with this label
+	Placeholder   string                     `protobuf:"bytes,21,opt,name=placeholder,proto3" json:"placeholder,omitempty"`                     // of that field
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettingOptions) Reset() {
+	*x = SettingOptions{}
+	mi := &file_messages_options_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettingOptions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettingOptions) ProtoMessage() {}
+
+func (x *SettingOptions) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_options_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettingOptions.ProtoReflect.Descriptor instead.
+func (*SettingOptions) Descriptor() ([]byte, []int) {
+	return file_messages_options_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *SettingOptions) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetAliases() []string {
+	if x != nil {
+		return x.Aliases
+	}
+	return nil
+}
+
+func (x *SettingOptions) GetShort() string {
+	if x != nil {
+		return x.Short
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetForm() SettingOptions_Form {
+	if x != nil {
+		return x.Form
+	}
+	return SettingOptions_TEXT
+}
+
+func (x *SettingOptions) GetChoices() []string {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *SettingOptions) GetDefault() string {
+	if x != nil {
+		return x.Default
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetNone() string {
+	if x != nil {
+		return x.None
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetOrder() uint32 {
+	if x != nil {
+		return x.Order
+	}
+	return 0
+}
+
+func (x *SettingOptions) GetHelp() string {
+	if x != nil {
+		return x.Help
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetDecorators() []SettingOptions_Decorator {
+	if x != nil {
+		return x.Decorators
+	}
+	return nil
+}
+
+func (x *SettingOptions) GetRequired() bool {
+	if x != nil {
+		return x.Required
+	}
+	return false
+}
+
+func (x *SettingOptions) GetUpdateOnly() bool {
+	if x != nil {
+		return x.UpdateOnly
+	}
+	return false
+}
+
+func (x *SettingOptions) GetNoFlag() bool {
+	if x != nil {
+		return x.NoFlag
+	}
+	return false
+}
+
+func (x *SettingOptions) GetNoKey() bool {
+	if x != nil {
+		return x.NoKey
+	}
+	return false
+}
+
+func (x *SettingOptions) GetNoEffect() bool {
+	if x != nil {
+		return x.NoEffect
+	}
+	return false
+}
+
+func (x *SettingOptions) GetApiOnly() bool {
+	if x != nil {
+		return x.ApiOnly
+	}
+	return false
+}
+
+func (x *SettingOptions) GetKept() bool {
+	if x != nil {
+		return x.Kept
+	}
+	return false
+}
+
+func (x *SettingOptions) GetSelectsCode() bool {
+	if x != nil {
+		return x.SelectsCode
+	}
+	return false
+}
+
+func (x *SettingOptions) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *SettingOptions) GetPlaceholder() string {
+	if x != nil {
+		return x.Placeholder
+	}
+	return ""
+}
+
 // CommandOptions describe a command of the log. Each of them must be there.
 type CommandOptions struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -96,7 +467,7 @@ type CommandOptions struct {
 
 func (x *CommandOptions) Reset() {
 	*x = CommandOptions{}
-	mi := &file_messages_options_proto_msgTypes[0]
+	mi := &file_messages_options_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -108,7 +479,7 @@ func (x *CommandOptions) String() string {
 func (*CommandOptions) ProtoMessage() {}
 
 func (x *CommandOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_options_proto_msgTypes[0]
+	mi := &file_messages_options_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -121,7 +492,7 @@ func (x *CommandOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandOptions.ProtoReflect.Descriptor instead.
 func (*CommandOptions) Descriptor() ([]byte, []int) {
-	return file_messages_options_proto_rawDescGZIP(), []int{0}
+	return file_messages_options_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *CommandOptions) GetNumber() uint32 {
@@ -184,6 +555,14 @@ var file_messages_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Tag:           "varint,50003,opt,name=settable",
 		Filename:      "messages/options.proto",
 	},
+	{
+		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
+		ExtensionType: ([]*SettingOptions)(nil),
+		Field:         50004,
+		Name:          "flow.setting",
+		Tag:           "bytes,50004,rep,name=setting",
+		Filename:      "messages/options.proto",
+	},
 }
 
 // Extension fields to descriptorpb.MessageOptions.
@@ -198,13 +577,80 @@ var (
 var (
 	// optional bool settable = 50003;
 	E_Settable = &file_messages_options_proto_extTypes[2] // `update` may change it; what makes an object's identity stays as it is
+	// How users write the field. Only tools/genproto reads it, so it is not part of the Go descriptors.
+	//
+	// repeated flow.SettingOptions setting = 50004;
+	E_Setting = &file_messages_options_proto_extTypes[3]
 )
 
 var File_messages_options_proto protoreflect.FileDescriptor
 
 const file_messages_options_proto_rawDesc = "" +
 	"\n" +
-	"\x16messages/options.proto\x12\x04flow\x1a google/protobuf/descriptor.proto\"\xea\x01\n" +
+	"\x16messages/options.proto\x12\x04flow\x1a google/protobuf/descriptor.proto\"\xe0\a\n" +
+	"\x0eSettingOptions\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x14\n" +
+	"\x05short\x18\x03 \x01(\tR\x05short\x12-\n" +
+	"\x04form\x18\x04 \x01(\x0e2\x19.flow.SettingOptions.FormR\x04form\x12\x18\n" +
+	"\achoices\x18\x05 \x03(\tR\achoices\x12\x18\n" +
+	"\adefault\x18\x06 \x01(\tR\adefault\x12\x12\n" +
+	"\x04none\x18\a \x01(\tR\x04none\x12\x14\n" +
+	"\x05topic\x18\b \x01(\tR\x05topic\x12\x14\n" +
+	"\x05order\x18\t \x01(\rR\x05order\x12\x12\n" +
+	"\x04help\x18\n" +
+	" \x01(\tR\x04help\x12>\n" +
+	"\n" +
+	"decorators\x18\v \x03(\x0e2\x1e.flow.SettingOptions.DecoratorR\n" +
+	"decorators\x12\x1a\n" +
+	"\brequired\x18\f \x01(\bR\brequired\x12\x1f\n" +
+	"\vupdate_only\x18\r \x01(\bR\n" +
+	"updateOnly\x12\x17\n" +
+	"\ano_flag\x18\x0e \x01(\bR\x06noFlag\x12\x15\n" +
+	"\x06no_key\x18\x0f \x01(\bR\x05noKey\x12\x1b\n" +
+	"\tno_effect\x18\x10 \x01(\bR\bnoEffect\x12\x19\n" +
+	"\bapi_only\x18\x11 \x01(\bR\aapiOnly\x12\x12\n" +
+	"\x04kept\x18\x12 \x01(\bR\x04kept\x12!\n" +
+	"\fselects_code\x18\x13 \x01(\bR\vselectsCode\x12\x14\n" +
+	"\x05label\x18\x14 \x01(\tR\x05label\x12 \n" +
+	"\vplaceholder\x18\x15 \x01(\tR\vplaceholder\"\xb4\x02\n" +
+	"\x04Form\x12\b\n" +
+	"\x04TEXT\x10\x00\x12\t\n" +
+	"\x05PROSE\x10\x01\x12\n" +
+	"\n" +
+	"\x06NUMBER\x10\x02\x12\b\n" +
+	"\x04SIZE\x10\x03\x12\b\n" +
+	"\x04CPUS\x10\x04\x12\v\n" +
+	"\aBOOLEAN\x10\x05\x12\n" +
+	"\n" +
+	"\x06SWITCH\x10\x06\x12\f\n" +
+	"\bDURATION\x10\a\x12\f\n" +
+	"\bINTERVAL\x10\b\x12\b\n" +
+	"\x04RATE\x10\t\x12\n" +
+	"\n" +
+	"\x06CHOICE\x10\n" +
+	"\x12\b\n" +
+	"\x04LIST\x10\v\x12\t\n" +
+	"\x05PAIRS\x10\f\x12\b\n" +
+	"\x04JSON\x10\r\x12\b\n" +
+	"\x04CRON\x10\x0e\x12\b\n" +
+	"\x04ZONE\x10\x0f\x12\x0e\n" +
+	"\n" +
+	"REPOSITORY\x10\x10\x12\x10\n" +
+	"\fREQUIREMENTS\x10\x11\x12\r\n" +
+	"\tRESOURCES\x10\x12\x12\f\n" +
+	"\bENDPOINT\x10\x13\x12\x0f\n" +
+	"\vCONCURRENCY\x10\x14\x12\x0e\n" +
+	"\n" +
+	"PRIVILEGES\x10\x15\x12\r\n" +
+	"\tOVERRIDES\x10\x16\x12\n" +
+	"\n" +
+	"\x06MIXINS\x10\x17\"H\n" +
+	"\tDecorator\x12\x19\n" +
+	"\x15DECORATOR_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04TASK\x10\x01\x12\v\n" +
+	"\aDURABLE\x10\x02\x12\t\n" +
+	"\x05ACTOR\x10\x03\"\xea\x01\n" +
 	"\x0eCommandOptions\x12\x1b\n" +
 	"\x06number\x18\x01 \x01(\rH\x00R\x06number\x88\x01\x01\x12-\n" +
 	"\x05group\x18\x02 \x01(\x0e2\x12.flow.CommandGroupH\x01R\x05group\x88\x01\x01\x12\x1b\n" +
@@ -224,7 +670,8 @@ const file_messages_options_proto_rawDesc = "" +
 	"\x05EVERY\x10\x03:Q\n" +
 	"\acommand\x12\x1f.google.protobuf.MessageOptions\x18ц\x03 \x01(\v2\x14.flow.CommandOptionsR\acommand:9\n" +
 	"\x06effect\x12\x1f.google.protobuf.MessageOptions\x18҆\x03 \x01(\bR\x06effect:;\n" +
-	"\bsettable\x12\x1d.google.protobuf.FieldOptions\x18ӆ\x03 \x01(\bR\bsettableB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\bsettable\x12\x1d.google.protobuf.FieldOptions\x18ӆ\x03 \x01(\bR\bsettable:T\n" +
+	"\asetting\x12\x1d.google.protobuf.FieldOptions\x18Ԇ\x03 \x03(\v2\x14.flow.SettingOptionsB\x03\x88\x01\x02R\asettingB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_options_proto_rawDescOnce sync.Once
@@ -238,25 +685,32 @@ func file_messages_options_proto_rawDescGZIP() []byte {
 	return file_messages_options_proto_rawDescData
 }
 
-var file_messages_options_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_options_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_messages_options_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_messages_options_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_messages_options_proto_goTypes = []any{
 	(CommandGroup)(0),                   // 0: flow.CommandGroup
-	(*CommandOptions)(nil),              // 1: flow.CommandOptions
-	(*descriptorpb.MessageOptions)(nil), // 2: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),   // 3: google.protobuf.FieldOptions
+	(SettingOptions_Form)(0),            // 1: flow.SettingOptions.Form
+	(SettingOptions_Decorator)(0),       // 2: flow.SettingOptions.Decorator
+	(*SettingOptions)(nil),              // 3: flow.SettingOptions
+	(*CommandOptions)(nil),              // 4: flow.CommandOptions
+	(*descriptorpb.MessageOptions)(nil), // 5: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),   // 6: google.protobuf.FieldOptions
 }
 var file_messages_options_proto_depIdxs = []int32{
-	0, // 0: flow.CommandOptions.group:type_name -> flow.CommandGroup
-	2, // 1: flow.command:extendee -> google.protobuf.MessageOptions
-	2, // 2: flow.effect:extendee -> google.protobuf.MessageOptions
-	3, // 3: flow.settable:extendee -> google.protobuf.FieldOptions
-	1, // 4: flow.command:type_name -> flow.CommandOptions
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	4, // [4:5] is the sub-list for extension type_name
-	1, // [1:4] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	1, // 0: flow.SettingOptions.form:type_name -> flow.SettingOptions.Form
+	2, // 1: flow.SettingOptions.decorators:type_name -> flow.SettingOptions.Decorator
+	0, // 2: flow.CommandOptions.group:type_name -> flow.CommandGroup
+	5, // 3: flow.command:extendee -> google.protobuf.MessageOptions
+	5, // 4: flow.effect:extendee -> google.protobuf.MessageOptions
+	6, // 5: flow.settable:extendee -> google.protobuf.FieldOptions
+	6, // 6: flow.setting:extendee -> google.protobuf.FieldOptions
+	4, // 7: flow.command:type_name -> flow.CommandOptions
+	3, // 8: flow.setting:type_name -> flow.SettingOptions
+	9, // [9:9] is the sub-list for method output_type
+	9, // [9:9] is the sub-list for method input_type
+	7, // [7:9] is the sub-list for extension type_name
+	3, // [3:7] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_messages_options_proto_init() }
@@ -264,15 +718,15 @@ func file_messages_options_proto_init() {
 	if File_messages_options_proto != nil {
 		return
 	}
-	file_messages_options_proto_msgTypes[0].OneofWrappers = []any{}
+	file_messages_options_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_options_proto_rawDesc), len(file_messages_options_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   1,
-			NumExtensions: 3,
+			NumEnums:      3,
+			NumMessages:   2,
+			NumExtensions: 4,
 			NumServices:   0,
 		},
 		GoTypes:           file_messages_options_proto_goTypes,
