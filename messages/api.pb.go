@@ -8452,7 +8452,10 @@ type InspectResponse struct {
 	Commit    string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
 	Functions []*Function            `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
 	// The table that applies to the code. Unset if there is none.
-	Project       *Project `protobuf:"bytes,10,opt,name=project,proto3" json:"project,omitempty"`
+	Project *Project `protobuf:"bytes,10,opt,name=project,proto3" json:"project,omitempty"`
+	// Whether the module has inherited methods or computed settings, which only a worker can read.
+	// Deploy it with `manageSockets`.
+	NeedsImport   bool `protobuf:"varint,11,opt,name=needs_import,json=needsImport,proto3" json:"needs_import,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8506,6 +8509,13 @@ func (x *InspectResponse) GetProject() *Project {
 		return x.Project
 	}
 	return nil
+}
+
+func (x *InspectResponse) GetNeedsImport() bool {
+	if x != nil {
+		return x.NeedsImport
+	}
+	return false
 }
 
 // A project's `[tool.elasticcode]` table in pyproject.toml, or its `elasticcode` object in
@@ -16413,12 +16423,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05force\x18\x03 \x01(\bR\x05force\"R\n" +
 	"\x0eInspectRequest\x120\n" +
 	"\tprocessor\x18\x01 \x01(\v2\x12.flow.v1.ProcessorR\tprocessor\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\tR\x02of\"\x86\x01\n" +
+	"\x02of\x18\x02 \x01(\tR\x02of\"\xa9\x01\n" +
 	"\x0fInspectResponse\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12/\n" +
 	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12*\n" +
 	"\aproject\x18\n" +
-	" \x01(\v2\x10.flow.v1.ProjectR\aproject\"a\n" +
+	" \x01(\v2\x10.flow.v1.ProjectR\aproject\x12!\n" +
+	"\fneeds_import\x18\v \x01(\bR\vneedsImport\"a\n" +
 	"\aProject\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06module\x18\x02 \x01(\tR\x06module\x12\x10\n" +

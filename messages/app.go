@@ -19,3 +19,9 @@ const (
 // AppRevision identifies the code and variables with which workers import an app. It grows with
 // each restart, and with each change of a variable or secret.
 func (p *Processor) AppRevision() uint64 { return max(p.GetRestarted(), p.GetSecretsChanged()) }
+
+// HasManifest reports whether a processor's tasks and sockets follow the manifests of its workers.
+func (p *Processor) HasManifest() bool { return p.GetApp() != "" || p.GetManageSockets() }
+
+// CeleryResultsClass is the actor class in which elasticcode.celery stores its results.
+const CeleryResultsClass = "CeleryResults"

@@ -8982,6 +8982,7 @@ type Create struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Functions     []*Function            `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
+	Sockets       []*AppSocket           `protobuf:"bytes,3,rep,name=sockets,proto3" json:"sockets,omitempty"` // with Processor.manage_sockets: what the functions declare
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9027,6 +9028,13 @@ func (x *Create) GetObject() *Object {
 func (x *Create) GetFunctions() []*Function {
 	if x != nil {
 		return x.Functions
+	}
+	return nil
+}
+
+func (x *Create) GetSockets() []*AppSocket {
+	if x != nil {
+		return x.Sockets
 	}
 	return nil
 }
@@ -9353,6 +9361,8 @@ type Update struct {
 	Fields        []string               `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"` // e.g. "requested_status", "processor.concurrency"
 	Expect        uint64                 `protobuf:"varint,5,opt,name=expect,proto3" json:"expect,omitempty"`
 	Functions     []*Function            `protobuf:"bytes,6,rep,name=functions,proto3" json:"functions,omitempty"` // with a processor's new commit
+	Force         bool                   `protobuf:"varint,7,opt,name=force,proto3" json:"force,omitempty"`        // the new code's manifest may delete actor state, from LevelManifests on
+	Sockets       []*AppSocket           `protobuf:"bytes,8,rep,name=sockets,proto3" json:"sockets,omitempty"`     // when Processor.manage_sockets is set: what the previous code declares
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9426,6 +9436,20 @@ func (x *Update) GetExpect() uint64 {
 func (x *Update) GetFunctions() []*Function {
 	if x != nil {
 		return x.Functions
+	}
+	return nil
+}
+
+func (x *Update) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *Update) GetSockets() []*AppSocket {
+	if x != nil {
+		return x.Sockets
 	}
 	return nil
 }
@@ -9793,6 +9817,76 @@ func (x *RecordEdit) GetBy() *By {
 	return nil
 }
 
+// ReviewManifest completes a staged manifest, from LevelManifests on. The meta group's leader proposes
+// it after it has asked the partitions what the manifest's removals would lose.
+type ReviewManifest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	Retired       []string               `protobuf:"bytes,3,rep,name=retired,proto3" json:"retired,omitempty"` // removed functions that pinned calls or workflows may need
+	Refusal       *ErrorInfo             `protobuf:"bytes,4,opt,name=refusal,proto3" json:"refusal,omitempty"` // if set, the manifest is not applied
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewManifest) Reset() {
+	*x = ReviewManifest{}
+	mi := &file_messages_commands_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewManifest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewManifest) ProtoMessage() {}
+
+func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
+func (*ReviewManifest) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *ReviewManifest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ReviewManifest) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ReviewManifest) GetRetired() []string {
+	if x != nil {
+		return x.Retired
+	}
+	return nil
+}
+
+func (x *ReviewManifest) GetRefusal() *ErrorInfo {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
 // SetTargets sets the number of slots of processors with automatic concurrency, from LevelDemand on.
 type SetTargets struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9803,7 +9897,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9815,7 +9909,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9828,7 +9922,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -9848,7 +9942,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9860,7 +9954,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9873,7 +9967,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -9903,7 +9997,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9915,7 +10009,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9928,7 +10022,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -9963,7 +10057,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9975,7 +10069,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9988,7 +10082,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -10017,7 +10111,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10029,7 +10123,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10042,7 +10136,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -10070,7 +10164,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10082,7 +10176,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10095,7 +10189,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Point) GetX() int32 {
@@ -10127,7 +10221,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10139,7 +10233,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10152,7 +10246,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -10231,7 +10325,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10243,7 +10337,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10256,7 +10350,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Report) GetNode() string {
@@ -10307,7 +10401,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10319,7 +10413,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10332,7 +10426,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -10433,7 +10527,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10445,7 +10539,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10458,7 +10552,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -10507,7 +10601,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10519,7 +10613,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10532,7 +10626,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -10552,7 +10646,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10564,7 +10658,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10577,7 +10671,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -10601,7 +10695,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10613,7 +10707,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10626,7 +10720,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Replica) GetNode() string {
@@ -10677,7 +10771,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10689,7 +10783,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10702,7 +10796,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -10759,7 +10853,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10771,7 +10865,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10784,7 +10878,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -10868,7 +10962,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10880,7 +10974,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10893,7 +10987,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Location) GetPath() string {
@@ -10945,7 +11039,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10957,7 +11051,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10970,7 +11064,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -11121,7 +11215,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11133,7 +11227,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11146,7 +11240,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -11166,7 +11260,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11178,7 +11272,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11191,7 +11285,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -11214,7 +11308,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11226,7 +11320,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11239,7 +11333,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -11289,7 +11383,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11301,7 +11395,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11314,7 +11408,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -11356,7 +11450,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11368,7 +11462,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11381,7 +11475,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -11408,7 +11502,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11420,7 +11514,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11433,7 +11527,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Completed) GetStale() bool {
@@ -11459,7 +11553,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11471,7 +11565,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11484,7 +11578,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -11511,7 +11605,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11523,7 +11617,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11536,7 +11630,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -11626,7 +11720,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11638,7 +11732,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11651,7 +11745,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Start) GetSession() string {
@@ -11870,7 +11964,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11882,7 +11976,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11895,7 +11989,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Abort) GetSession() string {
@@ -11936,7 +12030,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11948,7 +12042,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11961,7 +12055,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -11981,7 +12075,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11993,7 +12087,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12006,7 +12100,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -12032,7 +12126,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12044,7 +12138,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12057,7 +12151,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -12108,7 +12202,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12120,7 +12214,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12133,7 +12227,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *AppSocket) GetName() string {
@@ -12167,7 +12261,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12179,7 +12273,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12192,7 +12286,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -12236,7 +12330,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12248,7 +12342,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12261,7 +12355,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -12310,7 +12404,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12322,7 +12416,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12335,7 +12429,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -12412,7 +12506,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12424,7 +12518,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12437,7 +12531,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -12466,7 +12560,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12478,7 +12572,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12491,7 +12585,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -12511,7 +12605,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12523,7 +12617,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12536,7 +12630,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -12559,7 +12653,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12571,7 +12665,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12584,7 +12678,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -12627,7 +12721,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12639,7 +12733,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12652,7 +12746,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -13502,10 +13596,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"NodeRemove\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node:\f\x8a\xb5\x18\b\bg\x10\x02\x18\x00 \x01\"\x1a\n" +
-	"\tRebalance:\r\x8a\xb5\x18\t\b\x8c\x01\x10\x02\x18\x00 \x01\"\x8d\x01\n" +
+	"\tRebalance:\r\x8a\xb5\x18\t\b\x8c\x01\x10\x02\x18\x00 \x01\"\xbb\x01\n" +
 	"\x06Create\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x1b\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12,\n" +
+	"\asockets\x18\x03 \x03(\v2\x12.flow.v1.AppSocketR\asockets\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bh\x10\x02\x18\x01 \x01\"\x90\x01\n" +
 	"\x02By\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
@@ -13535,14 +13630,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vhas_default\x18\x03 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x04 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"\xf4\x01\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xb8\x02\n" +
 	"\x06Update\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x06object\x18\x03 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12\x16\n" +
 	"\x06fields\x18\x04 \x03(\tR\x06fields\x12\x16\n" +
 	"\x06expect\x18\x05 \x01(\x04R\x06expect\x12/\n" +
-	"\tfunctions\x18\x06 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x1b\n" +
+	"\tfunctions\x18\x06 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x14\n" +
+	"\x05force\x18\a \x01(\bR\x05force\x12,\n" +
+	"\asockets\x18\b \x03(\v2\x12.flow.v1.AppSocketR\asockets\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
 	"\x06Delete\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
@@ -13574,7 +13671,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\x83\x01\x10\x02\x18\x00 \x00\"J\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\x83\x01\x10\x02\x18\x00 \x00\"\xa1\x01\n" +
+	"\x0eReviewManifest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x18\n" +
+	"\aretired\x18\x03 \x03(\tR\aretired\x12,\n" +
+	"\arefusal\x18\x04 \x01(\v2\x12.flow.v1.ErrorInfoR\arefusal:\r\x8a\xb5\x18\t\b\xad\x01\x10\x02\x18\x00 \x01\"J\n" +
 	"\n" +
 	"SetTargets\x12-\n" +
 	"\atargets\x18\x01 \x03(\v2\x13.flow.v1.SlotTargetR\atargets:\r\x8a\xb5\x18\t\b\x91\x01\x10\x02\x18\x00 \x00\"@\n" +
@@ -13891,7 +13993,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 137)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 138)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -14000,55 +14102,56 @@ var file_messages_commands_proto_goTypes = []any{
 	(*DropRepository)(nil),     // 104: flow.v1.DropRepository
 	(*RecordLogin)(nil),        // 105: flow.v1.RecordLogin
 	(*RecordEdit)(nil),         // 106: flow.v1.RecordEdit
-	(*SetTargets)(nil),         // 107: flow.v1.SetTargets
-	(*SlotTarget)(nil),         // 108: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),       // 109: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 110: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 111: flow.v1.SocketPlace
-	(*Point)(nil),              // 112: flow.v1.Point
-	(*ModelChange)(nil),        // 113: flow.v1.ModelChange
-	(*Report)(nil),             // 114: flow.v1.Report
-	(*DeploymentReport)(nil),   // 115: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 116: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 117: flow.v1.RaiseFeatureLevel
-	(*SetFeatureLevel)(nil),    // 118: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 119: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 120: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 121: flow.v1.ErrorInfo
-	(*Location)(nil),           // 122: flow.v1.Location
-	(*Reply)(nil),              // 123: flow.v1.Reply
-	(*Replies)(nil),            // 124: flow.v1.Replies
-	(*ChunkPut)(nil),           // 125: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 126: flow.v1.Enqueued
-	(*Changed)(nil),            // 127: flow.v1.Changed
-	(*Deliveries)(nil),         // 128: flow.v1.Deliveries
-	(*Completed)(nil),          // 129: flow.v1.Completed
-	(*CallReply)(nil),          // 130: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 131: flow.v1.DeadLetter
-	(*Start)(nil),              // 132: flow.v1.Start
-	(*Abort)(nil),              // 133: flow.v1.Abort
-	(*Scheduled)(nil),          // 134: flow.v1.Scheduled
-	(*Ended)(nil),              // 135: flow.v1.Ended
-	(*Manifest)(nil),           // 136: flow.v1.Manifest
-	(*AppSocket)(nil),          // 137: flow.v1.AppSocket
-	(*Progress)(nil),           // 138: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 139: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 140: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 141: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 142: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 143: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 144: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 145: flow.v1.LeaseBlobs
-	nil,                        // 146: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 147: flow.v1.FunctionKind
-	(*Code)(nil),               // 148: flow.v1.Code
-	(*Object)(nil),             // 149: flow.v1.Object
-	(*Setting)(nil),            // 150: flow.v1.Setting
-	(*Webhook)(nil),            // 151: flow.v1.Webhook
-	(ArgumentKind)(0),          // 152: flow.v1.ArgumentKind
-	(Kind)(0),                  // 153: flow.v1.Kind
-	(*StoredCommit)(nil),       // 154: flow.v1.StoredCommit
-	(*Socket)(nil),             // 155: flow.v1.Socket
+	(*ReviewManifest)(nil),     // 107: flow.v1.ReviewManifest
+	(*SetTargets)(nil),         // 108: flow.v1.SetTargets
+	(*SlotTarget)(nil),         // 109: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),       // 110: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 111: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 112: flow.v1.SocketPlace
+	(*Point)(nil),              // 113: flow.v1.Point
+	(*ModelChange)(nil),        // 114: flow.v1.ModelChange
+	(*Report)(nil),             // 115: flow.v1.Report
+	(*DeploymentReport)(nil),   // 116: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 117: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 118: flow.v1.RaiseFeatureLevel
+	(*SetFeatureLevel)(nil),    // 119: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 120: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 121: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 122: flow.v1.ErrorInfo
+	(*Location)(nil),           // 123: flow.v1.Location
+	(*Reply)(nil),              // 124: flow.v1.Reply
+	(*Replies)(nil),            // 125: flow.v1.Replies
+	(*ChunkPut)(nil),           // 126: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 127: flow.v1.Enqueued
+	(*Changed)(nil),            // 128: flow.v1.Changed
+	(*Deliveries)(nil),         // 129: flow.v1.Deliveries
+	(*Completed)(nil),          // 130: flow.v1.Completed
+	(*CallReply)(nil),          // 131: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 132: flow.v1.DeadLetter
+	(*Start)(nil),              // 133: flow.v1.Start
+	(*Abort)(nil),              // 134: flow.v1.Abort
+	(*Scheduled)(nil),          // 135: flow.v1.Scheduled
+	(*Ended)(nil),              // 136: flow.v1.Ended
+	(*Manifest)(nil),           // 137: flow.v1.Manifest
+	(*AppSocket)(nil),          // 138: flow.v1.AppSocket
+	(*Progress)(nil),           // 139: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 140: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 141: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 142: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 143: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 144: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 145: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 146: flow.v1.LeaseBlobs
+	nil,                        // 147: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 148: flow.v1.FunctionKind
+	(*Code)(nil),               // 149: flow.v1.Code
+	(*Object)(nil),             // 150: flow.v1.Object
+	(*Setting)(nil),            // 151: flow.v1.Setting
+	(*Webhook)(nil),            // 152: flow.v1.Webhook
+	(ArgumentKind)(0),          // 153: flow.v1.ArgumentKind
+	(Kind)(0),                  // 154: flow.v1.Kind
+	(*StoredCommit)(nil),       // 155: flow.v1.StoredCommit
+	(*Socket)(nil),             // 156: flow.v1.Socket
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -14062,8 +14165,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	19,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	37,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	147, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	138, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	148, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	139, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	18,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	18,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	17,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -14102,15 +14205,15 @@ var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 48: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	11,  // 49: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	80,  // 50: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	138, // 51: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	139, // 51: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	53,  // 52: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	148, // 53: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	149, // 53: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	66,  // 54: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	67,  // 55: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
 	100, // 56: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	65,  // 57: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	61,  // 58: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	147, // 59: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	148, // 59: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	76,  // 60: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	61,  // 61: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	63,  // 62: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -14139,79 +14242,82 @@ var file_messages_commands_proto_depIdxs = []int32{
 	87,  // 85: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	21,  // 86: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	92,  // 87: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	146, // 88: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	147, // 88: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
 	92,  // 89: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	149, // 90: flow.v1.Create.object:type_name -> flow.v1.Object
+	150, // 90: flow.v1.Create.object:type_name -> flow.v1.Object
 	99,  // 91: flow.v1.Create.functions:type_name -> flow.v1.Function
-	98,  // 92: flow.v1.Create.by:type_name -> flow.v1.By
-	100, // 93: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	147, // 94: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	150, // 95: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	151, // 96: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	152, // 97: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	153, // 98: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	149, // 99: flow.v1.Update.object:type_name -> flow.v1.Object
-	99,  // 100: flow.v1.Update.functions:type_name -> flow.v1.Function
-	98,  // 101: flow.v1.Update.by:type_name -> flow.v1.By
-	153, // 102: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	98,  // 103: flow.v1.Delete.by:type_name -> flow.v1.By
-	154, // 104: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	98,  // 105: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	98,  // 106: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	98,  // 107: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	153, // 108: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	98,  // 109: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	108, // 110: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	113, // 111: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	98,  // 112: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	111, // 113: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	112, // 114: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	97,  // 115: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	101, // 116: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	102, // 117: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	115, // 118: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	149, // 119: flow.v1.Report.workers:type_name -> flow.v1.Object
-	136, // 120: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	119, // 121: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	119, // 122: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 123: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	122, // 124: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	121, // 125: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	126, // 126: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	127, // 127: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	129, // 128: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	130, // 129: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	124, // 130: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	125, // 131: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	141, // 132: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	123, // 133: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 134: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	149, // 135: flow.v1.Changed.object:type_name -> flow.v1.Object
-	128, // 136: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	149, // 137: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 138: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 139: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	14,  // 140: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 141: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 142: flow.v1.Start.again:type_name -> flow.v1.Again
-	148, // 143: flow.v1.Start.code:type_name -> flow.v1.Code
-	147, // 144: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	88,  // 145: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	62,  // 146: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 147: flow.v1.Ended.call:type_name -> flow.v1.Call
-	99,  // 148: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	137, // 149: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	155, // 150: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	139, // 151: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	139, // 152: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	140, // 153: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	140, // 154: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	140, // 155: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	156, // [156:156] is the sub-list for method output_type
-	156, // [156:156] is the sub-list for method input_type
-	156, // [156:156] is the sub-list for extension type_name
-	156, // [156:156] is the sub-list for extension extendee
-	0,   // [0:156] is the sub-list for field type_name
+	138, // 92: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	98,  // 93: flow.v1.Create.by:type_name -> flow.v1.By
+	100, // 94: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	148, // 95: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	151, // 96: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	152, // 97: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	153, // 98: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	154, // 99: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	150, // 100: flow.v1.Update.object:type_name -> flow.v1.Object
+	99,  // 101: flow.v1.Update.functions:type_name -> flow.v1.Function
+	138, // 102: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	98,  // 103: flow.v1.Update.by:type_name -> flow.v1.By
+	154, // 104: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	98,  // 105: flow.v1.Delete.by:type_name -> flow.v1.By
+	155, // 106: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	98,  // 107: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	98,  // 108: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	98,  // 109: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	154, // 110: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	98,  // 111: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	122, // 112: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	109, // 113: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	114, // 114: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	98,  // 115: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	112, // 116: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	113, // 117: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	97,  // 118: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	101, // 119: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	102, // 120: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	116, // 121: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	150, // 122: flow.v1.Report.workers:type_name -> flow.v1.Object
+	137, // 123: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	120, // 124: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	120, // 125: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	8,   // 126: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	123, // 127: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	122, // 128: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	127, // 129: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	128, // 130: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	130, // 131: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	131, // 132: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	125, // 133: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	126, // 134: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	142, // 135: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	124, // 136: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 137: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	150, // 138: flow.v1.Changed.object:type_name -> flow.v1.Object
+	129, // 139: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	150, // 140: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 141: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	14,  // 142: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	14,  // 143: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 144: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 145: flow.v1.Start.again:type_name -> flow.v1.Again
+	149, // 146: flow.v1.Start.code:type_name -> flow.v1.Code
+	148, // 147: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	88,  // 148: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	62,  // 149: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 150: flow.v1.Ended.call:type_name -> flow.v1.Call
+	99,  // 151: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	138, // 152: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	156, // 153: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	140, // 154: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	140, // 155: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	141, // 156: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	141, // 157: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	141, // 158: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	159, // [159:159] is the sub-list for method output_type
+	159, // [159:159] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -14227,12 +14333,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[66].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[67].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[68].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[103].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[104].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[113].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[114].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -14248,7 +14354,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   137,
+			NumMessages:   138,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

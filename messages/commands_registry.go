@@ -73,6 +73,7 @@ const (
 	CommandStoreCommit        CommandType = 160
 	CommandDropRepository     CommandType = 161
 	CommandRecordLogin        CommandType = 162
+	CommandReviewManifest     CommandType = 173
 	CommandDeliver            CommandType = 200
 	CommandDelivered          CommandType = 201
 )
@@ -145,6 +146,7 @@ var commands = [...]description{
 	CommandStoreCommit:        {make: func() proto.Message { return new(StoreCommit) }, group: CommandGroup_META, brings: true, repeatable: false},
 	CommandDropRepository:     {make: func() proto.Message { return new(DropRepository) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandRecordLogin:        {make: func() proto.Message { return new(RecordLogin) }, group: CommandGroup_META, brings: false, repeatable: false},
+	CommandReviewManifest:     {make: func() proto.Message { return new(ReviewManifest) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandDeliver:            {make: func() proto.Message { return new(Deliver) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 	CommandDelivered:          {make: func() proto.Message { return new(Delivered) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 }
@@ -286,6 +288,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandDropRepository, true
 	case *RecordLogin:
 		return CommandRecordLogin, true
+	case *ReviewManifest:
+		return CommandReviewManifest, true
 	case *Deliver:
 		return CommandDeliver, true
 	case *Delivered:

@@ -75,8 +75,20 @@ func (h Hold) Word() string {
 	return strings.ToLower(strings.TrimPrefix(h.String(), "HOLD_"))
 }
 
-// SplitMethod splits the function name of an actor's method, such as "Cart.add".
+// SplitMethod splits the function name of an actor's method, such as "Cart.add". The name of an app's
+// class starts with its module, as in "shop.tasks.Cart.add".
 func SplitMethod(function string) (class, method string) {
+	if at := strings.LastIndexByte(function, '.'); at >= 0 {
+		return function[:at], function[at+1:]
+	}
+	return function, ""
+}
+
+// SplitMethodAt is SplitMethod for state machines. Below LevelManifests, it splits at the first dot.
+func SplitMethodAt(level uint32, function string) (class, method string) {
+	if level >= LevelManifests {
+		return SplitMethod(function)
+	}
 	class, method, _ = strings.Cut(function, ".")
 	return class, method
 }

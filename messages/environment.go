@@ -26,7 +26,7 @@ type Environment struct {
 	App        string   // the kind of app that Module names; empty: it is a single module
 	AppOptions []string // KEY=VALUE
 	AppPrefix  string   // of the names of the app's sockets
-	Manifest   string   // of a Node.js app, as JSON: what its workers report
+	Manifest   string   // as JSON: what the parser found in a Node.js app, or in a module whose sockets Flow manages
 	Env        []string // the processor's variables that are not secret: VARIABLE=VALUE
 
 	Edition uint32 // from the project's [tool.elasticcode] table; 0 if it has no table

@@ -312,6 +312,10 @@ const LevelChildren = 10
 // LevelStateBlobs is the first level at which actors' state, checkpoints and items contain stored blobs.
 const LevelStateBlobs = 10
 
+// LevelManifests is the first level at which apps have actors and durable functions, a manifest that
+// removes functions is reviewed, and a single module can have a manifest.
+const LevelManifests = 10
+
 // LevelLanes is the first level at which one command stores an ordered list of separate calls.
 const LevelLanes = 10
 

@@ -1087,8 +1087,11 @@ type Processor struct {
 	// The partition in which to create the processor. If 0, the partition with the fewest processors
 	// is used.
 	RequestedPartition uint32 `protobuf:"varint,200,opt,name=requested_partition,json=requestedPartition,proto3" json:"requested_partition,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// If true, Flow creates and updates a socket for each public function of a single module, as it
+	// does for an app. `appPrefix`, `appQueue` and `prune` then apply. It cannot be turned off again.
+	ManageSockets bool `protobuf:"varint,183,opt,name=manage_sockets,json=manageSockets,proto3" json:"manage_sockets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Processor) Reset() {
@@ -1637,6 +1640,13 @@ func (x *Processor) GetRequestedPartition() uint32 {
 		return x.RequestedPartition
 	}
 	return 0
+}
+
+func (x *Processor) GetManageSockets() bool {
+	if x != nil {
+		return x.ManageSockets
+	}
+	return false
 }
 
 // The code that a processor runs, and the settings used to build its environment.
@@ -5266,7 +5276,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xb5\x15\n" +
+	"\"\xe3\x15\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -5351,7 +5361,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x03env\x18\xb2\x01 \x03(\tB\x04\x98\xb5\x18\x01R\x03env\x12(\n" +
 	"\fpublic_hooks\x18\xb3\x01 \x01(\bB\x04\x98\xb5\x18\x01R\vpublicHooks\x12*\n" +
 	"\rbuild_secrets\x18\xbe\x01 \x03(\tB\x04\x98\xb5\x18\x01R\fbuildSecrets\x122\n" +
-	"\x13requested_partition\x18\xc8\x01 \x01(\rB\x00R\x12requestedPartition\x1a<\n" +
+	"\x13requested_partition\x18\xc8\x01 \x01(\rB\x00R\x12requestedPartition\x12,\n" +
+	"\x0emanage_sockets\x18\xb7\x01 \x01(\bB\x04\x98\xb5\x18\x01R\rmanageSockets\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +

@@ -4972,6 +4972,75 @@ func (x *PrintedAnswer) GetProgress() *Progress {
 	return nil
 }
 
+// StagedManifest is the model's record of a revision whose manifest has not been applied.
+type StagedManifest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Revision      uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`      // from Update.force
+	Manifest      *Manifest              `protobuf:"bytes,3,opt,name=manifest,proto3" json:"manifest,omitempty"` // set while it waits for its ReviewManifest
+	Refusal       string                 `protobuf:"bytes,4,opt,name=refusal,proto3" json:"refusal,omitempty"`   // why the review or the model rejected it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagedManifest) Reset() {
+	*x = StagedManifest{}
+	mi := &file_messages_peer_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagedManifest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagedManifest) ProtoMessage() {}
+
+func (x *StagedManifest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagedManifest.ProtoReflect.Descriptor instead.
+func (*StagedManifest) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *StagedManifest) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *StagedManifest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *StagedManifest) GetManifest() *Manifest {
+	if x != nil {
+		return x.Manifest
+	}
+	return nil
+}
+
+func (x *StagedManifest) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
 // ActorsQuery requests one actor with its state and reminders, or a page of a class.
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4988,7 +5057,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5000,7 +5069,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5013,7 +5082,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{69}
+	return file_messages_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -5075,7 +5144,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5087,7 +5156,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5100,7 +5169,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{70}
+	return file_messages_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -5122,7 +5191,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5134,7 +5203,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5147,7 +5216,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{71}
+	return file_messages_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -5183,7 +5252,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5195,7 +5264,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5208,7 +5277,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{72}
+	return file_messages_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -5236,7 +5305,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5317,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5330,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{73}
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -5290,7 +5359,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5302,7 +5371,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5315,7 +5384,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -5356,7 +5425,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5437,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5450,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -5457,7 +5526,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5469,7 +5538,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5482,7 +5551,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -5510,7 +5579,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5522,7 +5591,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5535,7 +5604,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -5580,7 +5649,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5592,7 +5661,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5605,7 +5674,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -5745,7 +5814,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5757,7 +5826,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5770,7 +5839,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -5805,7 +5874,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5817,7 +5886,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5830,7 +5899,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -5866,7 +5935,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5878,7 +5947,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5891,7 +5960,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -5991,7 +6060,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6003,7 +6072,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6016,7 +6085,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -6051,7 +6120,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6063,7 +6132,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6076,7 +6145,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -6104,7 +6173,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6116,7 +6185,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6129,7 +6198,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -6164,7 +6233,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6176,7 +6245,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6189,7 +6258,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -6218,7 +6287,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6230,7 +6299,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6243,7 +6312,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -6640,7 +6709,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\adropped\x18\x03 \x01(\x04R\adropped\x12'\n" +
 	"\x05place\x18\x04 \x01(\v2\x11.flow.v1.LogPlaceR\x05place\x12\x12\n" +
 	"\x04over\x18\x05 \x01(\bR\x04over\x12-\n" +
-	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\xd4\x01\n" +
+	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\x8b\x01\n" +
+	"\x0eStagedManifest\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\x12-\n" +
+	"\bmanifest\x18\x03 \x01(\v2\x11.flow.v1.ManifestR\bmanifest\x12\x18\n" +
+	"\arefusal\x18\x04 \x01(\tR\arefusal\"\xd4\x01\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -6758,7 +6832,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -6829,68 +6903,70 @@ var file_messages_peer_proto_goTypes = []any{
 	(*SocketActivity)(nil),          // 66: flow.v1.SocketActivity
 	(*PrintedQuery)(nil),            // 67: flow.v1.PrintedQuery
 	(*PrintedAnswer)(nil),           // 68: flow.v1.PrintedAnswer
-	(*ActorsQuery)(nil),             // 69: flow.v1.ActorsQuery
-	(*PinsQuery)(nil),               // 70: flow.v1.PinsQuery
-	(*Pin)(nil),                     // 71: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 72: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 73: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 74: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 75: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 76: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 77: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 78: flow.v1.WorkerView
-	(*WorkerAssignment)(nil),        // 79: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 80: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 81: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 82: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 83: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 84: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 85: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 86: flow.v1.AllowBlobsRequest
-	nil,                             // 87: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 88: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 89: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 90: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 91: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 92: flow.v1.RedriveDead
-	(*ListMailboxesRequest)(nil),    // 93: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 94: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 95: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 96: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 97: flow.v1.Sight
-	(CallState)(0),                  // 98: flow.v1.CallState
-	(*Progress)(nil),                // 99: flow.v1.Progress
-	(*DeadLetter)(nil),              // 100: flow.v1.DeadLetter
-	(*Call)(nil),                    // 101: flow.v1.Call
-	(*Gate)(nil),                    // 102: flow.v1.Gate
-	(*ScheduleState)(nil),           // 103: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 104: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 105: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 106: flow.v1.Replies
-	(*SinkProgress)(nil),            // 107: flow.v1.SinkProgress
-	(*ListMailboxesResponse)(nil),   // 108: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 109: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 110: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 111: flow.v1.Journal
-	(*DemandReport)(nil),            // 112: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 113: flow.v1.BlobRecords
-	(*Start)(nil),                   // 114: flow.v1.Start
-	(*Enqueue)(nil),                 // 115: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 116: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 117: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 118: flow.v1.Notice
-	(*LogPlace)(nil),                // 119: flow.v1.LogPlace
-	(*Code)(nil),                    // 120: flow.v1.Code
-	(*ErrorInfo)(nil),               // 121: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 122: flow.v1.Object
-	(*Repository)(nil),              // 123: flow.v1.Repository
-	(*SetUpload)(nil),               // 124: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 125: flow.v1.BlobRecord
+	(*StagedManifest)(nil),          // 69: flow.v1.StagedManifest
+	(*ActorsQuery)(nil),             // 70: flow.v1.ActorsQuery
+	(*PinsQuery)(nil),               // 71: flow.v1.PinsQuery
+	(*Pin)(nil),                     // 72: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 73: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 74: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 75: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 76: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 77: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 78: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 79: flow.v1.WorkerView
+	(*WorkerAssignment)(nil),        // 80: flow.v1.WorkerAssignment
+	(*WorkerLeaveRequest)(nil),      // 81: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 82: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 83: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 84: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 85: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 86: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 87: flow.v1.AllowBlobsRequest
+	nil,                             // 88: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 89: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 90: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 91: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 92: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 93: flow.v1.RedriveDead
+	(*ListMailboxesRequest)(nil),    // 94: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 95: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 96: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 97: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 98: flow.v1.Sight
+	(CallState)(0),                  // 99: flow.v1.CallState
+	(*Progress)(nil),                // 100: flow.v1.Progress
+	(*DeadLetter)(nil),              // 101: flow.v1.DeadLetter
+	(*Call)(nil),                    // 102: flow.v1.Call
+	(*Gate)(nil),                    // 103: flow.v1.Gate
+	(*ScheduleState)(nil),           // 104: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 105: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 106: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 107: flow.v1.Replies
+	(*SinkProgress)(nil),            // 108: flow.v1.SinkProgress
+	(*ListMailboxesResponse)(nil),   // 109: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 110: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 111: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 112: flow.v1.Journal
+	(*DemandReport)(nil),            // 113: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 114: flow.v1.BlobRecords
+	(*Start)(nil),                   // 115: flow.v1.Start
+	(*Enqueue)(nil),                 // 116: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 117: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 118: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 119: flow.v1.Notice
+	(*LogPlace)(nil),                // 120: flow.v1.LogPlace
+	(*Manifest)(nil),                // 121: flow.v1.Manifest
+	(*Code)(nil),                    // 122: flow.v1.Code
+	(*ErrorInfo)(nil),               // 123: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 124: flow.v1.Object
+	(*Repository)(nil),              // 125: flow.v1.Repository
+	(*SetUpload)(nil),               // 126: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 127: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	90,  // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	91,  // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	20,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	91,  // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	92,  // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	21,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	22,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	23,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -6898,7 +6974,7 @@ var file_messages_peer_proto_depIdxs = []int32{
 	26,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
 	54,  // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	55,  // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	92,  // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	93,  // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 11: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 12: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
 	7,   // 13: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
@@ -6907,91 +6983,92 @@ var file_messages_peer_proto_depIdxs = []int32{
 	13,  // 16: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 17: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 18: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	93,  // 19: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	69,  // 20: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	94,  // 21: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	95,  // 22: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	70,  // 23: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	94,  // 19: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	70,  // 20: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	95,  // 21: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	96,  // 22: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	71,  // 23: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
 	60,  // 24: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
 	63,  // 25: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
 	65,  // 26: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
 	8,   // 27: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	82,  // 28: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	83,  // 29: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	72,  // 30: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	96,  // 31: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	91,  // 32: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	97,  // 33: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	87,  // 34: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	88,  // 35: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	98,  // 36: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	99,  // 37: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	89,  // 38: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	83,  // 28: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	84,  // 29: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	73,  // 30: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	97,  // 31: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	92,  // 32: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	98,  // 33: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	88,  // 34: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	89,  // 35: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	99,  // 36: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	100, // 37: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	90,  // 38: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	19,  // 39: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	16,  // 40: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	100, // 41: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	101, // 42: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	101, // 41: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	102, // 42: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	29,  // 43: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	30,  // 44: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	102, // 45: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	103, // 45: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	24,  // 46: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	103, // 47: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	104, // 47: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	27,  // 48: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	104, // 49: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	105, // 50: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	106, // 51: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	107, // 52: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	105, // 49: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	106, // 50: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	107, // 51: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	108, // 52: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
 	11,  // 53: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	18,  // 54: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	108, // 55: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	109, // 56: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	110, // 57: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	111, // 58: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	71,  // 59: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	109, // 55: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	110, // 56: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	111, // 57: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	112, // 58: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	72,  // 59: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
 	61,  // 60: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	64,  // 61: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	66,  // 62: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	9,   // 63: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	112, // 64: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	113, // 65: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	84,  // 66: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	73,  // 67: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	101, // 68: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	101, // 69: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	101, // 70: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	114, // 71: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	113, // 64: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	114, // 65: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	85,  // 66: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	74,  // 67: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	102, // 68: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	102, // 69: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	102, // 70: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	115, // 71: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	39,  // 72: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	39,  // 73: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	115, // 74: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	101, // 75: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	116, // 74: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	102, // 75: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	46,  // 76: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	116, // 77: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	117, // 78: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	118, // 79: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	117, // 77: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	118, // 78: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	119, // 79: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	62,  // 80: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	119, // 81: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	119, // 82: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	99,  // 83: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	120, // 84: flow.v1.Pin.code:type_name -> flow.v1.Code
-	121, // 85: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	76,  // 86: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	76,  // 87: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	117, // 88: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	122, // 89: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	123, // 90: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	79,  // 91: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	122, // 92: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	122, // 93: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	122, // 94: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	122, // 95: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	124, // 96: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	125, // 97: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 98: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	99,  // [99:99] is the sub-list for method output_type
-	99,  // [99:99] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	120, // 81: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	120, // 82: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	100, // 83: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	121, // 84: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	122, // 85: flow.v1.Pin.code:type_name -> flow.v1.Code
+	123, // 86: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	77,  // 87: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	77,  // 88: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	118, // 89: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	124, // 90: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	125, // 91: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	80,  // 92: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	124, // 93: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	124, // 94: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	124, // 95: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	124, // 96: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	126, // 97: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	127, // 98: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 99: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -7037,8 +7114,8 @@ func file_messages_peer_proto_init() {
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[52].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[69].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[81].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[70].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[82].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -7050,7 +7127,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   90,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -261,6 +261,7 @@ var systemFields = map[string]string{
 	"processor.app_prefix":          "set by spawn",
 	"processor.app_queue":           "set by spawn",
 	"processor.prune":               "set by spawn",
+	"processor.manage_sockets":      "set by spawn",
 	"processor.auto":                "set by -w auto",
 	"processor.target":              "follows the demand",
 	"processor.concurrency_pending": "set by the network",

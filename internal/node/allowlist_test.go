@@ -40,7 +40,7 @@ var (
 		ClockGap EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
 		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
-		RerunCall SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
+		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
 
 	allowedQueries = strings.Fields("chunks journal pins")
 	deniedQueries  = strings.Fields(`call list stats gates schedules dead explain logs redrive find sinks waiting standings workflow

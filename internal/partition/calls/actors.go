@@ -19,7 +19,7 @@ func BindClass(ctx *apply.Context, k *socket.Socket) {
 	if k.Class = 0; !k.Config.Kind.Method() {
 		return
 	}
-	name, method := messages.SplitMethod(k.Config.Function)
+	name, method := messages.SplitMethodAt(ctx.Partition.Level, k.Config.Function)
 	class, ok := actor.FindClass(ctx.Tx, k.Config.Processor, name)
 	if !ok {
 		class = actor.NewClass(ctx.Tx, k.Config.Processor, name, keyed.ClassScope|ctx.NewNumber())
@@ -92,7 +92,7 @@ func setReminder(ctx *apply.Context, parent *call.Record, r *messages.Reminder) 
 func methodEnded(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	id := keyed.Of(rec.Call)
 	if rec.Reminder {
-		_, method := messages.SplitMethod(k.Config.Function)
+		_, method := messages.SplitMethodAt(ctx.Partition.Level, k.Config.Function)
 		if r, ok := actor.LoadReminder(ctx.Tx, id, method); ok && r.Seq == rec.Seq {
 			r.Delete(ctx.Tx)
 			if r.Every > 0 && rec.State != messages.CallState_CANCELLED {

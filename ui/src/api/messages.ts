@@ -845,6 +845,7 @@ export interface Processor {
   publicHooks?: boolean;
   buildSecrets?: string[];
   requestedPartition?: number;
+  manageSockets?: boolean;
 }
 
 export interface Code {
@@ -1267,6 +1268,7 @@ export interface InspectResponse {
   commit?: string;
   functions?: Function[];
   project?: Project;
+  needsImport?: boolean;
 }
 
 export interface Function {
