@@ -4140,7 +4140,9 @@ type SendRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Items []*SendItem            `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
 	// The timeout for the whole request, in milliseconds. Defaults to 30 seconds.
-	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// If true, each stored `run` item's result includes `state` and `position`.
+	Details       bool `protobuf:"varint,3,opt,name=details,proto3" json:"details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4187,6 +4189,13 @@ func (x *SendRequest) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *SendRequest) GetDetails() bool {
+	if x != nil {
+		return x.Details
+	}
+	return false
 }
 
 // A call, workflow or batch to submit. Set exactly one of `run` and `batch`. Their `waitFull` and
@@ -4312,7 +4321,11 @@ type SendResult struct {
 	Error *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	// Whether the item was not attempted because an earlier item failed or the request timed out.
 	// Resend a skipped item.
-	Skipped       bool `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	Skipped bool `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The call's state when it was stored. Set only with `details`.
+	State string `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
+	// The call's position in the log, as in `SubmitResponse`. Set only with `details`.
+	Position      *Position `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4373,6 +4386,20 @@ func (x *SendResult) GetSkipped() bool {
 		return x.Skipped
 	}
 	return false
+}
+
+func (x *SendResult) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *SendResult) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
 }
 
 type WaitRequest struct {
@@ -16074,22 +16101,25 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"P\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\"j\n" +
 	"\vSendRequest\x12'\n" +
 	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.SendItemR\x05items\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"|\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x18\n" +
+	"\adetails\x18\x03 \x01(\bR\adetails\"|\n" +
 	"\bSendItem\x12%\n" +
 	"\x03run\x18\x01 \x01(\v2\x13.flow.v1.RunRequestR\x03run\x121\n" +
 	"\x05batch\x18\x02 \x01(\v2\x1b.flow.v1.SubmitBatchRequestR\x05batch\x12\x16\n" +
 	"\x06parent\x18\x03 \x01(\tR\x06parent\"=\n" +
 	"\fSendResponse\x12-\n" +
-	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"~\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"\xc3\x01\n" +
 	"\n" +
 	"SendResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12(\n" +
 	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12\x18\n" +
-	"\askipped\x18\x04 \x01(\bR\askipped\"P\n" +
+	"\askipped\x18\x04 \x01(\bR\askipped\x12\x14\n" +
+	"\x05state\x18\x05 \x01(\tR\x05state\x12-\n" +
+	"\bposition\x18\x06 \x01(\v2\x11.flow.v1.PositionR\bposition\"P\n" +
 	"\vWaitRequest\x12'\n" +
 	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.WaitItemR\x05items\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\"F\n" +
@@ -17368,310 +17398,311 @@ var file_messages_api_proto_depIdxs = []int32{
 	48,  // 32: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	53,  // 33: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
 	219, // 34: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	55,  // 35: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	57,  // 36: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	73,  // 37: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	219, // 38: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	60,  // 39: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	45,  // 40: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	46,  // 41: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	61,  // 42: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	73,  // 43: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	219, // 44: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	62,  // 45: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	64,  // 46: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	220, // 47: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	73,  // 48: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	45,  // 49: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	72,  // 50: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	219, // 51: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	221, // 52: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	222, // 53: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	223, // 54: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	45,  // 55: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	224, // 56: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	225, // 57: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	226, // 58: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	218, // 59: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	76,  // 60: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	73,  // 61: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	213, // 62: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	81,  // 63: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	219, // 64: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	84,  // 65: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	219, // 66: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	45,  // 67: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	88,  // 68: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	73,  // 69: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	45,  // 70: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	73,  // 71: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	73,  // 72: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	227, // 73: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	228, // 74: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	227, // 75: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	228, // 76: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	228, // 77: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	45,  // 78: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	227, // 79: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	45,  // 80: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	227, // 81: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	227, // 82: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	63,  // 83: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	228, // 84: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	45,  // 85: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	227, // 86: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	45,  // 87: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	229, // 88: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	230, // 89: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	104, // 90: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	107, // 91: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	110, // 92: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	112, // 93: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	111, // 94: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	117, // 95: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	64,  // 96: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	231, // 97: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	227, // 98: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	115, // 99: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	232, // 100: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	73,  // 101: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	122, // 102: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	123, // 103: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	126, // 104: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	126, // 105: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	73,  // 106: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	123, // 107: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	45,  // 108: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	147, // 109: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	148, // 110: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	148, // 111: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	228, // 112: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	233, // 113: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	159, // 114: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	160, // 115: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	214, // 116: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	165, // 117: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	179, // 118: flow.v1.History.rates:type_name -> flow.v1.Rates
-	168, // 119: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	45,  // 120: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	228, // 121: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	168, // 122: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	171, // 123: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	45,  // 124: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	228, // 125: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	172, // 126: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	177, // 127: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	178, // 128: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	215, // 129: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	182, // 130: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	185, // 131: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	234, // 132: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	189, // 133: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	235, // 134: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	236, // 135: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	237, // 136: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	201, // 137: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	203, // 138: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	231, // 139: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	206, // 140: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	206, // 141: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	46,  // 142: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	46,  // 143: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	48,  // 144: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	50,  // 145: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	54,  // 146: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	58,  // 147: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	61,  // 148: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	65,  // 149: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	66,  // 150: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	68,  // 151: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	87,  // 152: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	90,  // 153: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	92,  // 154: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	69,  // 155: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	70,  // 156: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	74,  // 157: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	180, // 158: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	77,  // 159: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	78,  // 160: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	79,  // 161: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	82,  // 162: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	85,  // 163: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 164: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	118, // 165: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	120, // 166: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	124, // 167: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 168: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	94,  // 169: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	95,  // 170: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	96,  // 171: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	97,  // 172: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	99,  // 173: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	97,  // 174: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	101, // 175: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	102, // 176: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	105, // 177: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	108, // 178: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	113, // 179: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	157, // 180: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	161, // 181: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	163, // 182: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	183, // 183: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	186, // 184: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	187, // 185: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	198, // 186: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	190, // 187: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	192, // 188: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	194, // 189: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	196, // 190: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	200, // 191: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	204, // 192: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	127, // 193: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	129, // 194: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	130, // 195: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	131, // 196: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	132, // 197: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	133, // 198: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	134, // 199: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	136, // 200: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	138, // 201: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	140, // 202: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	142, // 203: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	143, // 204: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	153, // 205: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	155, // 206: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	149, // 207: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	151, // 208: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	145, // 209: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 210: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 211: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 212: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 213: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	9,   // 214: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 215: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	46,  // 216: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 217: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 218: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 219: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	29,  // 220: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	32,  // 221: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	33,  // 222: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	35,  // 223: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	36,  // 224: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	37,  // 225: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	40,  // 226: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	41,  // 227: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	43,  // 228: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	21,  // 229: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	21,  // 230: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	26,  // 231: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	17,  // 232: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	173, // 233: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	175, // 234: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	166, // 235: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	169, // 236: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	169, // 237: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	73,  // 238: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	47,  // 239: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	49,  // 240: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	52,  // 241: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	56,  // 242: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	59,  // 243: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	62,  // 244: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	73,  // 245: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	67,  // 246: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	73,  // 247: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	89,  // 248: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	91,  // 249: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	93,  // 250: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	73,  // 251: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	71,  // 252: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	75,  // 253: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	181, // 254: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	76,  // 255: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	76,  // 256: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	80,  // 257: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	83,  // 258: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	86,  // 259: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	117, // 260: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	119, // 261: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	121, // 262: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	125, // 263: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 264: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	98,  // 265: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	98,  // 266: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	98,  // 267: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	98,  // 268: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	100, // 269: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	98,  // 270: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	98,  // 271: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	103, // 272: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	106, // 273: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	109, // 274: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	114, // 275: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	158, // 276: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	162, // 277: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	164, // 278: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	184, // 279: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	98,  // 280: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	188, // 281: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	199, // 282: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	191, // 283: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	193, // 284: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	195, // 285: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	197, // 286: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	107, // 287: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	205, // 288: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	128, // 289: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	98,  // 290: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	98,  // 291: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	98,  // 292: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	98,  // 293: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	137, // 294: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	135, // 295: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	137, // 296: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	139, // 297: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	141, // 298: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	137, // 299: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	144, // 300: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	154, // 301: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	156, // 302: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	150, // 303: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	152, // 304: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	146, // 305: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	47,  // 306: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	73,  // 307: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	73,  // 308: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	73,  // 309: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	10,  // 310: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 311: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 312: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 313: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 314: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 315: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	30,  // 316: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	31,  // 317: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	34,  // 318: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	38,  // 319: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	38,  // 320: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	38,  // 321: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	42,  // 322: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	42,  // 323: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	44,  // 324: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	22,  // 325: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	22,  // 326: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	27,  // 327: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	18,  // 328: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	174, // 329: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	176, // 330: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	167, // 331: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	170, // 332: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	170, // 333: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	238, // [238:334] is the sub-list for method output_type
-	142, // [142:238] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	45,  // 35: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	55,  // 36: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	57,  // 37: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	73,  // 38: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	219, // 39: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	60,  // 40: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	45,  // 41: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	46,  // 42: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	61,  // 43: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	73,  // 44: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	219, // 45: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	62,  // 46: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	64,  // 47: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	220, // 48: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	73,  // 49: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	45,  // 50: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	72,  // 51: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	219, // 52: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	221, // 53: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	222, // 54: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	223, // 55: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	45,  // 56: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	224, // 57: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	225, // 58: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	226, // 59: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	218, // 60: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	76,  // 61: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	73,  // 62: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	213, // 63: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	81,  // 64: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	219, // 65: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	84,  // 66: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	219, // 67: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	45,  // 68: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	88,  // 69: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	73,  // 70: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	45,  // 71: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	73,  // 72: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	73,  // 73: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	227, // 74: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	228, // 75: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	227, // 76: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	228, // 77: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	228, // 78: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	45,  // 79: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	227, // 80: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	45,  // 81: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	227, // 82: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	227, // 83: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	63,  // 84: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	228, // 85: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	45,  // 86: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	227, // 87: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	45,  // 88: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	229, // 89: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	230, // 90: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	104, // 91: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	107, // 92: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	110, // 93: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	112, // 94: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	111, // 95: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	117, // 96: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	64,  // 97: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	231, // 98: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	227, // 99: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	115, // 100: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	232, // 101: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	73,  // 102: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	122, // 103: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	123, // 104: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	126, // 105: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	126, // 106: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	73,  // 107: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	123, // 108: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	45,  // 109: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	147, // 110: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	148, // 111: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	148, // 112: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	228, // 113: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	233, // 114: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	159, // 115: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	160, // 116: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	214, // 117: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	165, // 118: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	179, // 119: flow.v1.History.rates:type_name -> flow.v1.Rates
+	168, // 120: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	45,  // 121: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	228, // 122: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	168, // 123: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	171, // 124: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	45,  // 125: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	228, // 126: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	172, // 127: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	177, // 128: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	178, // 129: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	215, // 130: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	182, // 131: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	185, // 132: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	234, // 133: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	189, // 134: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	235, // 135: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	236, // 136: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	237, // 137: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	201, // 138: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	203, // 139: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	231, // 140: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	206, // 141: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	206, // 142: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	46,  // 143: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	46,  // 144: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	48,  // 145: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	50,  // 146: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	54,  // 147: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	58,  // 148: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	61,  // 149: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	65,  // 150: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	66,  // 151: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	68,  // 152: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	87,  // 153: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	90,  // 154: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	92,  // 155: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	69,  // 156: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	70,  // 157: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	74,  // 158: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	180, // 159: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	77,  // 160: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	78,  // 161: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	79,  // 162: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	82,  // 163: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	85,  // 164: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	116, // 165: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	118, // 166: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	120, // 167: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	124, // 168: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 169: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	94,  // 170: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	95,  // 171: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	96,  // 172: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	97,  // 173: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	99,  // 174: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	97,  // 175: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	101, // 176: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	102, // 177: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	105, // 178: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	108, // 179: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	113, // 180: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	157, // 181: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	161, // 182: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	163, // 183: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	183, // 184: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	186, // 185: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	187, // 186: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	198, // 187: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	190, // 188: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	192, // 189: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	194, // 190: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	196, // 191: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	200, // 192: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	204, // 193: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	127, // 194: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	129, // 195: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	130, // 196: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	131, // 197: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	132, // 198: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	133, // 199: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	134, // 200: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	136, // 201: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	138, // 202: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	140, // 203: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	142, // 204: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	143, // 205: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	153, // 206: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	155, // 207: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	149, // 208: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	151, // 209: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	145, // 210: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 211: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 212: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 213: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 214: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	9,   // 215: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 216: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	46,  // 217: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 218: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 219: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 220: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	29,  // 221: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	32,  // 222: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	33,  // 223: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	35,  // 224: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	36,  // 225: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	37,  // 226: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	40,  // 227: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	41,  // 228: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	43,  // 229: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	21,  // 230: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	21,  // 231: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	26,  // 232: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	17,  // 233: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	173, // 234: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	175, // 235: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	166, // 236: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	169, // 237: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	169, // 238: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	73,  // 239: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	47,  // 240: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	49,  // 241: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	52,  // 242: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	56,  // 243: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	59,  // 244: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	62,  // 245: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	73,  // 246: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	67,  // 247: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	73,  // 248: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	89,  // 249: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	91,  // 250: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	93,  // 251: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	73,  // 252: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	71,  // 253: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	75,  // 254: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	181, // 255: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	76,  // 256: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	76,  // 257: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	80,  // 258: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	83,  // 259: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	86,  // 260: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	117, // 261: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	119, // 262: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	121, // 263: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	125, // 264: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 265: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	98,  // 266: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	98,  // 267: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	98,  // 268: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	98,  // 269: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	100, // 270: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	98,  // 271: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	98,  // 272: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	103, // 273: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	106, // 274: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	109, // 275: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	114, // 276: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	158, // 277: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	162, // 278: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	164, // 279: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	184, // 280: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	98,  // 281: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	188, // 282: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	199, // 283: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	191, // 284: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	193, // 285: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	195, // 286: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	197, // 287: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	107, // 288: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	205, // 289: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	128, // 290: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	98,  // 291: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	98,  // 292: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	98,  // 293: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	98,  // 294: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	137, // 295: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	135, // 296: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	137, // 297: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	139, // 298: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	141, // 299: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	137, // 300: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	144, // 301: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	154, // 302: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	156, // 303: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	150, // 304: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	152, // 305: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	146, // 306: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	47,  // 307: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	73,  // 308: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	73,  // 309: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	73,  // 310: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	10,  // 311: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 312: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 313: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 314: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 315: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 316: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	30,  // 317: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	31,  // 318: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	34,  // 319: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	38,  // 320: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	38,  // 321: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	38,  // 322: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	42,  // 323: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	42,  // 324: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	44,  // 325: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	22,  // 326: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	22,  // 327: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	27,  // 328: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	18,  // 329: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	174, // 330: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	176, // 331: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	167, // 332: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	170, // 333: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	170, // 334: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	239, // [239:335] is the sub-list for method output_type
+	143, // [143:239] is the sub-list for method input_type
+	143, // [143:143] is the sub-list for extension type_name
+	143, // [143:143] is the sub-list for extension extendee
+	0,   // [0:143] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

@@ -36,6 +36,7 @@ const (
 	CommandEndedStep          CommandType = 28
 	CommandEnqueueLane        CommandType = 29
 	CommandPutChunk           CommandType = 31
+	CommandBlockParent        CommandType = 39
 	CommandSteer              CommandType = 40
 	CommandAnswer             CommandType = 41
 	CommandMoveSink           CommandType = 45
@@ -109,6 +110,7 @@ var commands = [...]description{
 	CommandEndedStep:          {make: func() proto.Message { return new(EndedStep) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandEnqueueLane:        {make: func() proto.Message { return new(EnqueueLane) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandPutChunk:           {make: func() proto.Message { return new(PutChunk) }, group: CommandGroup_PARTITION, brings: true, repeatable: true, bringsIf: func(m proto.Message) bool { return m.(*PutChunk).Client }},
+	CommandBlockParent:        {make: func() proto.Message { return new(BlockParent) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSteer:              {make: func() proto.Message { return new(Steer) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandAnswer:             {make: func() proto.Message { return new(Answer) }, group: CommandGroup_PARTITION, brings: true, repeatable: false},
 	CommandMoveSink:           {make: func() proto.Message { return new(MoveSink) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -214,6 +216,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandEnqueueLane, true
 	case *PutChunk:
 		return CommandPutChunk, true
+	case *BlockParent:
+		return CommandBlockParent, true
 	case *Steer:
 		return CommandSteer, true
 	case *Answer:

@@ -282,6 +282,7 @@ export interface SubmitBatchResponse {
 export interface SendRequest {
   items?: SendItem[];
   timeout?: string;
+  details?: boolean;
 }
 
 export interface SendItem {
@@ -299,6 +300,8 @@ export interface SendResult {
   duplicate?: boolean;
   error?: ErrorInfo;
   skipped?: boolean;
+  state?: string;
+  position?: Position;
 }
 
 export interface ErrorInfo {
