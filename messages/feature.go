@@ -322,6 +322,13 @@ const LevelLanes = 10
 // LevelCountedPins is the first level at which partitions count the commits that open workflows use.
 const LevelCountedPins = 10
 
+// LevelColocation is the first level at which the processors of a repository share a partition, and
+// each partition has its own evaluator.
+const LevelColocation = 10
+
+// LevelPointReads is the first level at which a workflow's state records that it has no deferred work.
+const LevelPointReads = 10
+
 // LevelReplay2 is the first level at which new rounds of durable functions use replay version 2.
 const LevelReplay2 = 10
 

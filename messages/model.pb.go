@@ -1084,8 +1084,9 @@ type Processor struct {
 	// Secrets that package installers receive as environment variables, each as `VARIABLE=NAME`.
 	// Workers do not receive them.
 	BuildSecrets []string `protobuf:"bytes,190,rep,name=build_secrets,json=buildSecrets,proto3" json:"build_secrets,omitempty"`
-	// The partition in which to create the processor. If 0, the partition with the fewest processors
-	// is used.
+	// The partition in which to create the processor. If 0, a network with two partitions uses that
+	// of the repository's oldest processor. In all other cases, the partition with the fewest
+	// processors is used.
 	RequestedPartition uint32 `protobuf:"varint,200,opt,name=requested_partition,json=requestedPartition,proto3" json:"requested_partition,omitempty"`
 	// If true, Flow creates and updates a socket for each public function of a single module, as it
 	// does for an app. `appPrefix`, `appQueue` and `prune` then apply. It cannot be turned off again.

@@ -70,29 +70,30 @@ func (x *Parts) GetParts() []*Part {
 
 // WorkflowState is how a workflow stands.
 type WorkflowState struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tree          uint64                 `protobuf:"varint,1,opt,name=tree,proto3" json:"tree,omitempty"`   // place of the workflow that keeps the tree: its own, or of a map's member its parent's
-	Root          uint32                 `protobuf:"varint,2,opt,name=root,proto3" json:"root,omitempty"`   // number of its root in the tree
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`    // of its root
-	Step          uint32                 `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`   // the step that is under way outside of all lists, and one more; 0: none is
-	Begun         uint64                 `protobuf:"varint,5,opt,name=begun,proto3" json:"begun,omitempty"` // steps
-	Ended         uint64                 `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
-	Over          bool                   `protobuf:"varint,7,opt,name=over,proto3" json:"over,omitempty"`                      // it has ended: what is open of it goes
-	OnError       uint32                 `protobuf:"varint,8,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"` // number of the part that begins when it has failed; 0: there is none
-	Paused        int64                  `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"`                  // since when, microseconds; 0: it is not
-	Rested        int64                  `protobuf:"varint,10,opt,name=rested,proto3" json:"rested,omitempty"`                 // microseconds that it was paused for before
-	Rerun         *Rerun                 `protobuf:"bytes,11,opt,name=rerun,proto3" json:"rerun,omitempty"`                    // unset: all of it runs
-	Old           uint64                 `protobuf:"varint,12,opt,name=old,proto3" json:"old,omitempty"`                       // place of the workflow that it takes over from; 0: none
-	Pinned        uint64                 `protobuf:"varint,14,opt,name=pinned,proto3" json:"pinned,omitempty"`                 // as in StartWorkflow
-	Keeps         bool                   `protobuf:"varint,13,opt,name=keeps,proto3" json:"keeps,omitempty"`                   // something of it was ever open that has keys of its own: lists, alarms, what is held back
-	Again         []byte                 `protobuf:"bytes,15,opt,name=again,proto3" json:"again,omitempty"`                    // id of the latest workflow, or call, that runs it again
-	Tallies       bool                   `protobuf:"varint,16,opt,name=tallies,proto3" json:"tallies,omitempty"`               // its maps count their members by outcome; from LevelTallies on
-	Variables     bool                   `protobuf:"varint,110,opt,name=variables,proto3" json:"variables,omitempty"`          // its tree has parts whose results or inputs are kept for expressions
-	Around        uint64                 `protobuf:"varint,111,opt,name=around,proto3" json:"around,omitempty"`                // of a map's member in such a tree: place of the workflow with the map
-	Counted       bool                   `protobuf:"varint,240,opt,name=counted,proto3" json:"counted,omitempty"`              // its partition counts its pins; from LevelCountedPins on
-	Forced        bool                   `protobuf:"varint,130,opt,name=forced,proto3" json:"forced,omitempty"`                // it was cancelled with force, and so are its steps
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Tree            uint64                 `protobuf:"varint,1,opt,name=tree,proto3" json:"tree,omitempty"`   // place of the workflow that keeps the tree: its own, or of a map's member its parent's
+	Root            uint32                 `protobuf:"varint,2,opt,name=root,proto3" json:"root,omitempty"`   // number of its root in the tree
+	Path            string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`    // of its root
+	Step            uint32                 `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`   // the step that is under way outside of all lists, and one more; 0: none is
+	Begun           uint64                 `protobuf:"varint,5,opt,name=begun,proto3" json:"begun,omitempty"` // steps
+	Ended           uint64                 `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
+	Over            bool                   `protobuf:"varint,7,opt,name=over,proto3" json:"over,omitempty"`                                                // it has ended: what is open of it goes
+	OnError         uint32                 `protobuf:"varint,8,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"`                           // number of the part that begins when it has failed; 0: there is none
+	Paused          int64                  `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"`                                            // since when, microseconds; 0: it is not
+	Rested          int64                  `protobuf:"varint,10,opt,name=rested,proto3" json:"rested,omitempty"`                                           // microseconds that it was paused for before
+	Rerun           *Rerun                 `protobuf:"bytes,11,opt,name=rerun,proto3" json:"rerun,omitempty"`                                              // unset: all of it runs
+	Old             uint64                 `protobuf:"varint,12,opt,name=old,proto3" json:"old,omitempty"`                                                 // place of the workflow that it takes over from; 0: none
+	Pinned          uint64                 `protobuf:"varint,14,opt,name=pinned,proto3" json:"pinned,omitempty"`                                           // as in StartWorkflow
+	Keeps           bool                   `protobuf:"varint,13,opt,name=keeps,proto3" json:"keeps,omitempty"`                                             // something of it was ever open that has keys of its own: lists, alarms, what is held back
+	Again           []byte                 `protobuf:"bytes,15,opt,name=again,proto3" json:"again,omitempty"`                                              // id of the latest workflow, or call, that runs it again
+	Tallies         bool                   `protobuf:"varint,16,opt,name=tallies,proto3" json:"tallies,omitempty"`                                         // its maps count their members by outcome; from LevelTallies on
+	Variables       bool                   `protobuf:"varint,110,opt,name=variables,proto3" json:"variables,omitempty"`                                    // its tree has parts whose results or inputs are kept for expressions
+	Around          uint64                 `protobuf:"varint,111,opt,name=around,proto3" json:"around,omitempty"`                                          // of a map's member in such a tree: place of the workflow with the map
+	Counted         bool                   `protobuf:"varint,240,opt,name=counted,proto3" json:"counted,omitempty"`                                        // its partition counts its pins; from LevelCountedPins on
+	Forced          bool                   `protobuf:"varint,130,opt,name=forced,proto3" json:"forced,omitempty"`                                          // it was cancelled with force, and so are its steps
+	NothingDeferred bool                   `protobuf:"varint,260,opt,name=nothing_deferred,json=nothingDeferred,proto3" json:"nothing_deferred,omitempty"` // it has no held steps, waiting lists or members to delete; from LevelPointReads on
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WorkflowState) Reset() {
@@ -261,6 +262,13 @@ func (x *WorkflowState) GetCounted() bool {
 func (x *WorkflowState) GetForced() bool {
 	if x != nil {
 		return x.Forced
+	}
+	return false
+}
+
+func (x *WorkflowState) GetNothingDeferred() bool {
+	if x != nil {
+		return x.NothingDeferred
 	}
 	return false
 }
@@ -827,7 +835,7 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\n" +
 	"\x17messages/workflow.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\",\n" +
 	"\x05Parts\x12#\n" +
-	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xea\x03\n" +
+	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\x96\x04\n" +
 	"\rWorkflowState\x12\x12\n" +
 	"\x04tree\x18\x01 \x01(\x04R\x04tree\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\rR\x04root\x12\x12\n" +
@@ -849,7 +857,8 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\tvariables\x18n \x01(\bR\tvariables\x12\x16\n" +
 	"\x06around\x18o \x01(\x04R\x06around\x12\x19\n" +
 	"\acounted\x18\xf0\x01 \x01(\bR\acounted\x12\x17\n" +
-	"\x06forced\x18\x82\x01 \x01(\bR\x06forced\"E\n" +
+	"\x06forced\x18\x82\x01 \x01(\bR\x06forced\x12*\n" +
+	"\x10nothing_deferred\x18\x84\x02 \x01(\bR\x0fnothingDeferred\"E\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06rested\x18\x02 \x01(\x03R\x06rested\x12\x14\n" +
