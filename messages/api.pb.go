@@ -2521,7 +2521,7 @@ func (x *UpdateMailboxRequest) GetPaused() bool {
 
 type ListActorsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The class, as `PROCESSOR.CLASS`.
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
 	Class string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	// The page size. The default is 100 and the maximum is 1,000.
 	Rows int32 `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
@@ -2668,7 +2668,7 @@ func (x *ListActorsResponse) GetTotal() int64 {
 
 type GetActorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The class, as `PROCESSOR.CLASS`.
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
 	Class         string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	ActorId       string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2721,7 +2721,7 @@ func (x *GetActorRequest) GetActorId() string {
 
 type SetActorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The class, as `PROCESSOR.CLASS`.
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
 	Class   string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
 	// The new state, as a JSON object.
@@ -2826,7 +2826,7 @@ func (x *SetActorRequest) GetCreateState() string {
 
 type DeleteActorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The class, as `PROCESSOR.CLASS`.
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
 	Class   string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
 	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
 	// The actor's `tag` when you last read its state. If the state has been written since then, the

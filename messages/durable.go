@@ -100,6 +100,17 @@ func SplitClass(name string) (processor, class string) {
 	return name[:max(at, 0)], name[at+1:]
 }
 
+// ClassName returns the name by which users know the class of a method's socket. That is
+// PROCESSOR.CLASS, or for an app the start of the socket's name.
+func ClassName(processor string, socket *Object) string {
+	function := socket.GetSocket().GetFunction()
+	class, method := SplitMethod(function)
+	if strings.Contains(class, ".") && strings.HasSuffix(socket.GetName(), function) {
+		return strings.TrimSuffix(socket.GetName(), "."+method)
+	}
+	return processor + "." + class
+}
+
 // StateTag returns the tag of the state that an attempt commits. A counter would not be safe: a
 // worker that lost its lease may have cached another state under the same number.
 func StateTag(call CallID, attempt uint32) string {
