@@ -1,5 +1,7 @@
 package messages
 
+import "strings"
+
 // The kinds of app.
 const (
 	AppPython = "python"
@@ -25,3 +27,7 @@ func (p *Processor) HasManifest() bool { return p.GetApp() != "" || p.GetManageS
 
 // CeleryResultsClass is the actor class in which elasticcode.celery stores its results.
 const CeleryResultsClass = "CeleryResults"
+
+// IsPlaceholder reports whether a function is named CLASS.*. The parser reports one for an actor class
+// with a base class in another module, whose methods only a worker can list.
+func (f *Function) IsPlaceholder() bool { return strings.HasSuffix(f.GetName(), ".*") }
