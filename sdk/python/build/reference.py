@@ -63,7 +63,7 @@ SECTIONS = (
         "errors.FlowError errors.Refused errors.NotFound errors.Gone errors.Full errors.Denied errors.Unreachable errors.Timeout "
         "errors.RemoteError errors.Cancelled errors.Expired errors.Quarantined errors.TimeLimit",
     ),
-    ("Testing", "elasticcode.testing", "testing.local testing.Local testing.Refusal _testing._local_calls.Stalled _testing._node.node _testing._node.Node"),
+    ("Testing", "elasticcode.testing", "testing.local testing.Local _testing._payloads.Refusal _testing._failures.Stalled _testing._node.node _testing._node.Node"),
     ("Declaring objects", "elasticcode.network", "network.declare network.Declared network.Queue network.Processor network.Endpoint network.Plug"),
     ("Class decorators", "elasticcode.decorators", "decorators.processor decorators.socket decorators.plug _objects.ProcessorBase"),
 )

@@ -55,6 +55,7 @@ def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> An
         if not isinstance(cls, type):
             raise TypeError(f"@actor can only be applied to a class, not {cls!r}")
         cls.__actor_name__ = name or cls.__name__  # type: ignore[attr-defined]
+        cls.__actor_settings__ = settings  # type: ignore[attr-defined]
         return cls
 
     return mark if cls is None else mark(cls)

@@ -18,7 +18,7 @@ from ._signature import misfit
 _YEARS = 10 * 365 * 86400
 _TIMES = {"sleep": (_YEARS, "ten years"), "timeout": (_YEARS, "ten years"), "timelimit": (_YEARS, "ten years"), "retry_delay": (3600, "1h")}
 _MAX_CONCURRENCY, _MAX_RETRIES = 1024, 10_000
-_OF_STEPS = ("args", "named", "input", "only", "spread", "retries", "retry_delay", "timelimit", "no_retry")
+OF_STEPS = ("args", "named", "input", "only", "spread", "retries", "retry_delay", "timelimit", "no_retry")
 
 Functions = Mapping[str, Callable[..., Any]]
 
@@ -60,10 +60,10 @@ def _split_list(part: dict[str, Any]) -> tuple[dict[str, Any], Any]:
     socket = part.get("segment", part.get("map"))
     if not isinstance(socket, str):
         return part, socket
-    each = {"run": socket, **{name: part[name] for name in _OF_STEPS if name in part}}
+    each = {"run": socket, **{name: part[name] for name in OF_STEPS if name in part}}
     if "segment" in part:
         each["spread"] = True
-    return {name: value for name, value in part.items() if name not in _OF_STEPS}, each
+    return {name: value for name, value in part.items() if name not in OF_STEPS}, each
 
 
 def _wrong(part: Mapping[str, Any], path: str) -> str:

@@ -1,184 +1,125 @@
-"""The calls of testing.local that need a mailbox, a journal or a clock: methods, durable functions and delayed calls.
+"""The scheduler of testing.local, with its mailboxes, actors' states and clock. Every call and step passes through it.
 
 Time is virtual. It passes only while a test waits for a result, or calls advance().
 """
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-import inspect
-import io
 import json
-import os
 import threading
 import time
 from collections import deque
 from collections.abc import Iterator, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from contextvars import copy_context
-from heapq import heappop, heappush
+from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Any, Callable, NoReturn, Protocol, TypeVar
+from typing import Any, Callable, NamedTuple, TypeVar
 
 from .._durable import _scope
-from .._durable._replay import VERSION, CheckedExecution, Ending, Program
-from .._durable._transaction import Activation, Rejected, Transaction, actor_name, check_result
-from .._durable._turn_loop import Stall
+from .._durable._transaction import Activation
 from .._transport import _client, _encoding
-from .._values import _codec
-from ..call import _local, _local_artifacts
-from ..errors import FlowError, NotFound, Refused, RemoteError, remote_error
-from . import _check, _signature
+from ..call import _local
+from ..errors import NotFound, Refused, RemoteError, remote_error
+from . import _check, _policies, _signature
+from ._failures import Stalled
+from ._faults import Entry, Plan
+from ._payloads import Json, answer_of, arguments_of, request_for
+from ._records import ActorKey, Document, LocalCall, Scope
+from ._sockets import Method, is_durable, is_generator, is_readonly
+from ._threads import outside_loop
 
 T = TypeVar("T")
-Json = dict[str, Any]
-ActorKey = tuple[str, str]  # the class's name and the actor's ID
 
 _MAX_TIMERS = 100_000  # that one wait fires
 _MAX_ACTOR_ID = 256  # bytes
 
 
-class Stalled(FlowError):
-    """A durable function cannot be replayed, or does I/O.
+class _Ready(NamedTuple):
+    """A call that can run. The smallest one runs first."""
 
-    A real network would suspend the call until you repair it. `testing.local` raises this error instead.
-    """
-
-
-class Method:
-    """An actor's method in the table of functions. Its first parameter is the actor's ID."""
-
-    def __init__(self, cls: type, name: str) -> None:
-        self.cls, self.function = cls, getattr(cls, name)
-        self.actor = f"{cls.__module__}.{actor_name(cls)}"
-        takes = inspect.signature(self.function, follow_wrapped=False)
-        first, *rest = takes.parameters.values()
-        self.__signature__ = takes.replace(parameters=[first.replace(name="actor_id"), *rest])
-
-    def __call__(self, *_: Any, **__: Any) -> NoReturn:
-        raise TypeError("an actor's method cannot be called directly; use Actor(CLASS, ID).METHOD(…)")
-
-
-def is_durable(function: Any) -> bool:
-    return getattr(function.function if isinstance(function, Method) else function, "__durable__", None) is True
-
-
-class Host(Protocol):
-    """The part of testing.local that runs plain functions and workflows."""
-
-    @property
-    def functions(self) -> Mapping[str, Callable[..., Any]]: ...
-    def _execute(self, request: Mapping[str, Any], id: str) -> Json: ...
-    def _failure(self, error: BaseException) -> Json: ...
-    def _has_answers(self) -> bool: ...
-    def _answer_to(self, event: str) -> Json | None: ...
-
-
-class LocalCall:
-    def __init__(self, request: Mapping[str, Any], depth: int, parent: LocalCall | None = None) -> None:
-        self.id, self.request, self.parent = _client.new_key(), request, parent
-        self.depth = depth  # the number of running calls when it was submitted; deeper calls run first
-        self.socket: str = request.get("socket", "")
-        self.tracking: str = parent.tracking if parent else self.id
-        self.function: Any = None  # set for a method or durable function
-        self.args = ""  # its arguments as JSON, without the actor's ID
-        self.key: ActorKey | None = None
-        self.outcome: Json | None = None  # as Tasks/Result returns it
-        self.scheduled = False
-        self.thread = 0  # that is running it
-        self.waits_for: list[LocalCall] = []  # the children that it awaits, or the call that it blocks on
-        self.every = 0  # of a reminder, in milliseconds
-        # Of a durable call:
-        self.execution: CheckedExecution | None = None
-        self.children: dict[int, LocalCall] = {}  # of this round, by request number
-        self.number = 0  # its own request number, while its parent may receive its outcome
-        self.inputs: list[Json] = []
-        self.received: list[Json] = []  # in this round
-        self.answers: dict[str, deque[Json]] = {}  # that no turn has awaited yet
-        self.awaits: list[Json] = []
-        self.deadline = 0
-        self.cancelling = False
-        self.stalled = ""
-
-    def line(self) -> Iterator[LocalCall]:
-        """Yields the call and its ancestors."""
-        call: LocalCall | None = self
-        while call is not None:
-            yield call
-            call = call.parent
+    lateness: int  # 0, unless a crash test delays the call
+    negative_depth: int
+    order: int
+    call: LocalCall
 
 
 class Scheduler:
-    """Any thread may call the public methods. The lock is released while user code runs."""
+    """Any thread may call the methods of the first section. The others need the lock, which user code runs without.
 
-    def __init__(self, host: Host) -> None:
-        self.host = host
+    `plan` and `settings` are set only in a crash test. `run` runs an attempt, a turn or a workflow.
+    """
+
+    def __init__(
+        self, functions: _check.Functions, events: Mapping[str, Any], run: Callable[[Scheduler, LocalCall], None], plan: Plan | None, settings: Mapping[str, Json]
+    ) -> None:
+        self.functions, self.events, self.plan = functions, events, plan
+        self._run_call, self._settings = run, settings
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.states: dict[ActorKey, str] = {}
+        self.activations: dict[ActorKey, Activation] = {}
         self.dead_letters: list[RemoteError] = []
-        self._lock = threading.Condition(threading.Lock())
+        self.lock = threading.Condition(threading.Lock())
         self._order = count()
-        self._ready: list[tuple[int, int, LocalCall]] = []
+        self._ready: list[_Ready] = []
         self._running: list[LocalCall] = []
         self._timers: list[tuple[int, int, LocalCall]] = []
-        self._mailboxes: dict[ActorKey, deque[LocalCall]] = {}  # the first call holds the actor
-        self._activations: dict[ActorKey, Activation] = {}
+        self._mailboxes: dict[tuple[str, str], deque[LocalCall]] = {}  # the first call holds the actor or key
         self._reminders: dict[ActorKey, dict[str, LocalCall]] = {}
+        self._has_injected_cancellation = False
 
-    def handles(self, request: Mapping[str, Any]) -> bool:
-        function = self.host.functions.get(request.get("socket", ""))
-        return isinstance(function, Method) or is_durable(function) or "delay" in request or "notBefore" in request
+    # The requests of a test
 
     def submit(self, request: Mapping[str, Any]) -> LocalCall:
-        """Creates a call, and runs everything that can run without time passing."""
-        with self._lock:
+        """Creates a call, and runs everything that can run without time passing and is not late."""
+        with self.lock:
             call = self._create(request, len(self._running))
-            self._send(call)
+            self.send(call)
             self._drain(call.depth)
             return call
 
-    def wait(self, call: LocalCall, once: bool = False) -> bool:
-        """Lets time pass until a call has ended, or with once until one timer has fired. Returns False if it is stuck."""
-        with self._lock, self._blocked_on(call):
-            fired = 0
-            while call.outcome is None and not (once and fired):
-                if call.stalled:
-                    raise Stalled(call.stalled)
-                if self._ready:
-                    self._run(heappop(self._ready)[2])
-                elif any(self._blocks(other, call) for other in self._running if other.thread != threading.get_ident()):
-                    self._lock.wait()
-                elif fired < _MAX_TIMERS and any(self._is_live(due, timed) and (timed is call or not self._is_reminder(timed)) for due, _, timed in self._timers):
-                    self._fire()
-                    fired += 1
-                else:
-                    return False
-            self._drain(len(self._running))
-            return True
+    def wait(self, call: LocalCall, once: bool = False) -> None:
+        """Lets time pass until a call has ended, or with once until one timer has fired. Raises Refused if it is stuck."""
+        with self.lock, self._blocked_on(call):
+            if not self.run_until(call, once):
+                raise self.why_stuck(call)
 
     def advance(self, micros: int) -> None:
-        with self._lock:
+        with self.lock:
             until = self.now + micros
+            self._drain(len(self._running), late=True)
             while self._timers and self._timers[0][0] <= until:
                 self._fire()
-                self._drain(0)
+                self._drain(0, late=True)
             self.now = max(self.now, until)
 
+    def catch_up(self, retries: bool = False) -> None:
+        """In a crash test, runs the calls that are late. With retries, it also lets time pass until no retry is left."""
+        if self.plan is not None:
+            with self.lock:
+                self._drain(len(self._running), late=True)
+                for _ in range(_MAX_TIMERS if retries else 0):
+                    if not any(call.attempts and self._is_live(due, call) for due, _, call in self._timers):
+                        return
+                    self._fire()
+                    self._drain(len(self._running), late=True)
+
     def answer(self, call: LocalCall, event: str, answer: Json) -> None:
-        with self._lock:
+        with self.lock:
+            if call.outcome is not None and self._has_injected_cancellation:
+                return  # the answer could as well have arrived just before the call's end
             if call.outcome is not None or not is_durable(call.function):
                 raise Refused(f"call {call.id} {'does not run a durable function' if call.outcome is None else 'has completed'}, so it cannot receive events")
             call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, "time": self.now, **answer})
-            self._offer(call)
+            self.offer(call)
             self._drain(len(self._running))
 
     def cancel(self, call: LocalCall, reason: str, force: bool) -> bool:
         """Cancels a call, and reports whether that had no effect because its function was already asked to cancel."""
-        with self._lock:
+        with self.lock:
             ignored = call.cancelling and call.outcome is None and not force
-            self._cancel(call, reason, force)
+            self.stop(call, reason, force)
             self._drain(len(self._running))
             return ignored
 
@@ -188,219 +129,44 @@ class Scheduler:
             if call.execution is not None:
                 outside_loop(call.execution.discard)
 
-    # Mailboxes and timers
+    # Creating calls
 
-    def _create(self, request: Mapping[str, Any], depth: int, parent: LocalCall | None = None) -> LocalCall:
-        call = LocalCall(request, depth, parent)
-        if call.socket:
-            function = self.host.functions.get(call.socket)
-            if function is None:
-                raise NotFound(f"socket {call.socket} not found; available: {', '.join(sorted(self.host.functions))}")
-            positional, named = arguments_of(request, json.loads)
-            if reason := _signature.misfit(function, call.socket, positional, named):
-                raise Refused(reason)
-            if isinstance(function, Method):
-                actor_id = positional.pop(0) if positional else named.pop("actor_id")
-                if type(actor_id) not in (str, int) or len(str(actor_id).encode()) > _MAX_ACTOR_ID:
-                    raise Refused(f"bad_key: actor_id must be an integer, or a string of at most {_MAX_ACTOR_ID} bytes")
-                call.key = function.actor, str(actor_id)
-            if isinstance(function, Method) or is_durable(function):
-                call.function, call.args = function, _encoding.encode([*positional, named])
+    def new_call(self, request: Mapping[str, Any], depth: int, parent: LocalCall | None) -> LocalCall:
+        if self.plan is None:
+            return LocalCall(_client.new_key(), "", request, depth, parent)
+        sender = parent or self._running_here()
+        name = self.plan.name(sender.name if sender else "", request.get("socket", ""))
+        return LocalCall(self.plan.call_id(name), name, request, depth, parent)
+
+    def _create(self, request: Mapping[str, Any], depth: int, parent: LocalCall | None = None, is_step: bool = False) -> LocalCall:
+        call = self.new_call(request, depth, parent)
+        if not call.socket:
+            call.document = Document(request["workflow"], request.get("data"))
+            return call
+        function = call.function = self.functions.get(call.socket)
+        if function is None:
+            raise NotFound(f"socket {call.socket} not found; available: {', '.join(sorted(self.functions))}")
+        is_plain = not isinstance(function, Method) and not is_durable(function)
+        positional, named = arguments_of(request, json.loads)
+        if not (is_step and is_plain) and (reason := _signature.misfit(function, call.socket, positional, named)):  # such a step raises TypeError
+            raise Refused(reason)
+        if self.plan is not None:
+            settings = self._settings.get(call.socket, {})
+            call.policy = _policies.merged(settings, request.get("policy", {}))
+            if (key := _policies.ordering_key(settings, function, request)) is not None:
+                call.mailbox = call.socket, key
+        if isinstance(function, Method):
+            actor_id = positional.pop(0) if positional else named.pop("actor_id")
+            if type(actor_id) not in (str, int) or len(str(actor_id).encode()) > _MAX_ACTOR_ID:
+                raise Refused(f"bad_key: actor_id must be an integer, or a string of at most {_MAX_ACTOR_ID} bytes")
+            call.key = function.actor, str(actor_id)
+            call.mailbox = None if is_readonly(function) else call.key
+        if not is_plain:
+            call.args = _encoding.encode([*positional, named])
         return call
 
-    def _send(self, call: LocalCall) -> None:
-        self.calls[call.id] = call
-        due = max(self.now + 1000 * call.request.get("delay", 0), call.request.get("notBefore", 0))
-        if due > self.now:
-            self._set_timer(call, due)
-        else:
-            self._enter(call)
-
-    def _enter(self, call: LocalCall) -> None:
-        if call.key is None or _is_readonly(call.function):
-            self._schedule(call)
-            return
-        mailbox = self._mailboxes.setdefault(call.key, deque())
-        mailbox.append(call)
-        if len(mailbox) == 1:
-            self._schedule(call)
-        else:
-            self._end_deadlock(call)
-
-    def _end_deadlock(self, start: LocalCall) -> None:
-        """If a call that has started to wait now waits for itself, fails the first call of the cycle that needs an actor."""
-        seen: set[LocalCall] = set()
-        paths: list[tuple[LocalCall, LocalCall | None]] = [(start, None)]
-        while paths:
-            call, victim = paths.pop()
-            if call is start and victim is not None and victim.key is not None:
-                self._fail(victim, {"type": "deadlock", "message": f"{victim.socket} needs the actor {victim.key[1]}, which is busy with a call that is waiting for this one"})
-                return
-            if call.outcome is None and call not in seen:
-                seen.add(call)
-                mailbox = self._mailboxes.get(call.key) if call.key else None
-                if mailbox and mailbox[0] is not call and call in mailbox:
-                    paths.append((mailbox[0], victim or call))
-                elif not call.inputs:
-                    paths += [(other, victim) for other in call.waits_for]
-
-    @contextlib.contextmanager
-    def _blocked_on(self, call: LocalCall) -> Iterator[None]:
-        """Records that the function which this thread is running, if any, waits for a call."""
-        waiter = next((other for other in reversed(self._running) if other.thread == threading.get_ident()), None)
-        if waiter is not None:
-            waiter.waits_for = [call]
-            self._end_deadlock(waiter)
-        try:
-            yield
-        finally:
-            if waiter is not None:
-                waiter.waits_for = []
-
-    def _schedule(self, call: LocalCall) -> None:
-        if not call.scheduled and not call.thread and not call.stalled:
-            call.scheduled = True
-            heappush(self._ready, (-call.depth, next(self._order), call))
-
-    def _set_timer(self, call: LocalCall, due: int) -> None:
-        if due and due != call.deadline:
-            heappush(self._timers, (due, next(self._order), call))
-        call.deadline = due
-
-    @staticmethod
-    def _is_live(due: int, call: LocalCall) -> bool:
-        return call.outcome is None and call.deadline == due
-
-    def _is_reminder(self, call: LocalCall) -> bool:
-        return call.key is not None and call.execution is None and self._reminders.get(call.key, {}).get(call.socket) is call
-
-    def _fire(self) -> None:
-        due, _, call = heappop(self._timers)
-        if self._is_live(due, call):
-            self.now, call.deadline = max(self.now, due), 0
-            (self._enter if call.execution is None else self._schedule)(call)
-
-    def _drain(self, depth: int) -> None:
-        while self._ready and -self._ready[0][0] >= depth:
-            self._run(heappop(self._ready)[2])
-
-    def _blocks(self, running: LocalCall, call: LocalCall) -> bool:
-        mailbox = self._mailboxes.get(call.key, ()) if call.key else ()
-        return any(ancestor is call or ancestor in mailbox for ancestor in running.line())
-
-    def _cancel(self, call: LocalCall, reason: str, force: bool) -> None:
-        if call.outcome is not None or call.thread and (call.execution is None or force):
-            return
-        if call.execution is None or force:
-            self._end(call, {"state": "cancelled", "error": {"type": "cancelled", "message": reason}})
-            for child in call.children.values():
-                self._cancel(child, reason, force)
-        elif not call.cancelling:
-            call.cancelling = True
-            self._deliver(call, {"kind": "cancel", "reason": reason})
-
-    def _fail(self, call: LocalCall, failure: Json) -> None:
-        self._end(call, {"state": "failed", "error": failure})
-
-    def _end(self, call: LocalCall, outcome: Json) -> None:
-        call.outcome, call.awaits = {"id": call.id, "attempts": 1, **outcome}, []
-        mailbox = self._mailboxes.get(call.key) if call.key else None
-        if call.key and mailbox and call in mailbox:
-            held = mailbox[0] is call
-            mailbox.remove(call)
-            if held and mailbox:
-                self._schedule(mailbox[0])
-        if call.key and self._reminders.get(call.key, {}).get(call.socket) is call:
-            del self._reminders[call.key][call.socket]
-            if call.every and outcome["state"] != "cancelled":
-                self._remind(call, call.socket, call.every, call.every)
-        if call.parent is not None and call.number:
-            value = {"value": json.loads(outcome["result"])} if "result" in outcome else {"error": outcome["error"]}
-            self._deliver(call.parent, {"kind": "outcome", "request": call.number, "state": outcome["state"].upper(), **value})
-        elif call.parent is not None:
-            self._bury(call)
-
-    def _bury(self, call: LocalCall) -> None:
-        if call.outcome is not None and call.outcome["state"] == "failed":
-            self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))
-
-    # Running
-
-    def _run(self, call: LocalCall) -> None:
-        call.scheduled = False
-        if call.outcome is not None:
-            return
-        if is_durable(call.function):
-            self._turn(call)
-        elif call.function is not None:
-            self._method(call)
-        else:
-            try:
-                outcome = self._unlocked(call, lambda: self.host._execute(call.request, call.id))
-            except Refused as refusal:
-                outcome = {"state": "failed", "error": {"type": "invalid", "message": str(refusal)}}
-            self._end(call, outcome)
-
-    def _unlocked(self, call: LocalCall, run: Callable[[], T]) -> T:
-        context = copy_context()
-        context.run(_scope.current.set, None)
-        context.run(_local.set, {"FLOW_CALL": call.id, "FLOW_TRACKING": call.tracking, "FLOW_SOCKET": call.socket, "FLOW_ATTEMPT": "1"})
-        call.thread = threading.get_ident()
-        self._running.append(call)
-        self._lock.release()
-        try:
-            return context.run(run)
-        finally:
-            self._lock.acquire()
-            call.thread = 0
-            self._running.remove(call)
-            self._lock.notify_all()
-
-    def _method(self, call: LocalCall) -> None:
-        key, method = call.key, call.function
-        assert key is not None
-        transaction, state, cached = Transaction(method.cls, key[1]), self.states.get(key), self._activations.pop(key, None)
-        artifacts: Json = {}
-
-        def run() -> tuple[Activation, bytes, str]:
-            _scope.current.set(transaction)
-            _local_artifacts.set(artifacts)
-            activation = cached or Activation(transaction, encode)
-            activation.load(_encoding.decode(state) if state else None)
-            *positional, named = _encoding.decode(call.args)
-            value = _signature.call(method.function, [activation.instance, *positional], named)
-            if inspect.iscoroutine(value):
-                coroutine = value
-                value = outside_loop(lambda: asyncio.run(coroutine))
-            check_result(value)
-            result = encode(value, "result", method.function)
-            readonly = _is_readonly(method)
-            return activation, result, transaction.commit(None if transaction.deleted else activation.changed(initial=not readonly), readonly)
-
-        try:
-            activation, result, text = self._unlocked(call, run)
-        except Exception as error:
-            self._end(call, {"state": "failed", "error": self._describe(error), "artifacts": json.dumps(artifacts)})
-            return
-        finally:
-            transaction.ended = True
-        changes = json.loads(text or "{}")
-        children = [self._child(call, request) for request in changes.get("requests", ())]
-        if rejected := next((child for child in children if isinstance(child, dict)), None):
-            self._fail(call, rejected)
-            return
-        self._activations[key] = activation
-        self._commit(call, changes)
-        for child in children:
-            assert isinstance(child, LocalCall)
-            self._send(child)
-        self._end(call, {"state": "finished", "result": result.decode(), "artifacts": json.dumps(artifacts)})
-
-    def _describe(self, error: BaseException) -> Json:
-        return {"type": error.type, "message": str(error)} if isinstance(error, Rejected) else self.host._failure(error)
-
-    def _child(self, parent: LocalCall, request: Json) -> LocalCall | Json:
-        """Returns the call for a request, or the failure that rejects it."""
+    def child(self, parent: LocalCall, request: Json) -> LocalCall | Json:
+        """Returns the call for a request of a method or turn, or the failure that rejects it."""
         *positional, named = request["args"]
         fields: Json = {"delay": request.get("delay", 0), "notBefore": request.get("not_before", 0)}
         try:
@@ -414,21 +180,270 @@ class Scheduler:
         except (NotFound, Refused) as error:
             return {"type": "no_socket" if isinstance(error, NotFound) else "invalid", "message": str(error)}
 
-    def _commit(self, call: LocalCall, changes: Json) -> None:
+    def start_step(self, workflow: LocalCall, request: Json, path: str, scopes: tuple[Scope, ...]) -> LocalCall:
+        step = self._create(request, len(self._running) if self.plan is None else workflow.depth, workflow, is_step=True)
+        step.path, step.scopes = path, scopes
+        workflow.waits_for.append(step)
+        self.send(step)
+        return step
+
+    def send(self, call: LocalCall) -> None:
+        self.calls[call.id] = call
+        due = max(self.now + 1000 * call.request.get("delay", 0), call.request.get("notBefore", 0))
+        if due > self.now:
+            self.set_timer(call, due)
+        else:
+            self._enter(call)
+
+    # Mailboxes and timers
+
+    def _enter(self, call: LocalCall) -> None:
+        if call.mailbox is None:
+            self.schedule(call)
+            return
+        mailbox = self._mailboxes.setdefault(call.mailbox, deque())
+        mailbox.append(call)
+        if len(mailbox) == 1:
+            self.schedule(call)
+        else:
+            self.end_deadlock(call)
+
+    def _mailbox_of(self, call: LocalCall) -> deque[LocalCall]:
+        return self._mailboxes.get(call.mailbox, deque()) if call.mailbox else deque()
+
+    def end_deadlock(self, start: LocalCall) -> None:
+        """If a call that has started to wait now waits for itself, fails the first call of the cycle that needs an actor."""
+        seen: set[LocalCall] = set()
+        paths: list[tuple[LocalCall, LocalCall | None]] = [(start, None)]
+        while paths:
+            call, victim = paths.pop()
+            if call is start and victim is not None and victim.mailbox is not None:
+                needed = f"the {'actor' if victim.key else 'key'} {victim.mailbox[1]}"
+                self.fail(victim, {"type": "deadlock", "message": f"{victim.socket} needs {needed}, which is busy with a call that is waiting for this one"})
+                return
+            if call.outcome is None and call not in seen:
+                seen.add(call)
+                mailbox = self._mailbox_of(call)
+                if mailbox and mailbox[0] is not call and call in mailbox:
+                    paths.append((mailbox[0], victim or call))
+                elif not call.inputs:
+                    paths += [(other, victim) for other in call.waits_for]
+
+    def _running_here(self) -> LocalCall | None:
+        return next((call for call in reversed(self._running) if call.thread == threading.get_ident()), None)
+
+    @contextlib.contextmanager
+    def _blocked_on(self, call: LocalCall) -> Iterator[None]:
+        """Records that the function which this thread is running, if any, waits for a call."""
+        waiter = self._running_here()
+        if waiter is not None:
+            waiter.waits_for = [call]
+            self.end_deadlock(waiter)
+        try:
+            yield
+        finally:
+            if waiter is not None:
+                waiter.waits_for = []
+
+    def schedule(self, call: LocalCall) -> None:
+        if not call.scheduled and not call.thread and not call.stalled:
+            call.scheduled, lateness = True, 0
+            if self.plan is not None and (lateness := self.plan.lateness(call.name, call.socket)):
+                self.plan.log.append(Entry(call.name, str(call), "was delayed", kind="reorder", subject=call.socket or str(call)))
+            heappush(self._ready, _Ready(lateness, -call.depth, next(self._order), call))
+
+    def set_timer(self, call: LocalCall, due: int) -> None:
+        if due and due != call.deadline:
+            heappush(self._timers, (due, next(self._order), call))
+        call.deadline = due
+
+    def skip_to(self, time: int) -> None:
+        """Moves the clock forward without running the calls that become due."""
+        while self._timers and self._timers[0][0] <= time:
+            self._fire()
+        self.now = max(self.now, time)
+
+    @staticmethod
+    def _is_live(due: int, call: LocalCall) -> bool:
+        return call.outcome is None and call.deadline == due
+
+    def _is_reminder(self, call: LocalCall) -> bool:
+        return call.key is not None and call.execution is None and not call.attempts and self._reminders.get(call.key, {}).get(call.socket) is call
+
+    def _fire(self) -> None:
+        due, _, call = heappop(self._timers)
+        if self._is_live(due, call):
+            self.now, call.deadline = max(self.now, due), 0
+            (self._enter if call.execution is None and not call.attempts else self.schedule)(call)
+
+    # Running
+
+    def run_until(self, call: LocalCall, once: bool = False) -> bool:
+        """Like wait(), but returns False if the call is stuck."""
+        fired = 0
+        while call.outcome is None and not (once and fired):
+            if call.stalled:
+                raise Stalled(call.stalled)
+            if self._ready:
+                self._run(self._deepest(len(self._running)) or self._ready[0])
+            elif any(self._blocks(other, call) for other in self._running if other.thread != threading.get_ident()):
+                self.lock.wait()
+            elif fired < _MAX_TIMERS and any(self._is_live(due, timed) and (timed is call or not self._is_reminder(timed)) for due, _, timed in self._timers):
+                self._fire()
+                fired += 1
+            elif self.plan is None or not self._abandon_steps():
+                return False
+        self._drain(len(self._running))
+        return True
+
+    def _abandon_steps(self) -> bool:
+        """Notifies the workflows whose steps wait for events without answers, and reports whether there were any."""
+        steps = [call for call in self.calls.values() if call.path is not None and call.awaits and not call.stuck]
+        for step in steps:
+            assert step.parent is not None
+            step.stuck = True
+            self.schedule(step.parent)
+        return bool(steps)
+
+    def why_stuck(self, call: LocalCall) -> Refused:
+        obstacle = "it waits for a call that cannot run, or it never ends; to let some time pass, use advance()"
+        if waiting := next((other for other in self.calls.values() if other.awaits), None):
+            obstacle = f"{waiting.socket} waits for the event {waiting.awaits[0]['event']}; call answer() on its Result first, or pass events=… to testing.local"
+        return Refused(f"{call.socket or 'the workflow'} cannot complete: {obstacle}")
+
+    def _deepest(self, depth: int) -> _Ready | None:
+        """Returns the first ready call with at least this depth."""
+        if self._ready and -self._ready[0].negative_depth >= depth:
+            return self._ready[0]
+        return None if self.plan is None else min((ready for ready in self._ready if -ready.negative_depth >= depth), default=None)
+
+    def _drain(self, depth: int, late: bool = False) -> None:
+        while (ready := self._deepest(depth)) is not None and (late or not ready.lateness):
+            self._run(ready)
+
+    def run_ancestors(self, call: LocalCall) -> None:
+        """Runs the ready turns and workflows above a call, while its attempt is running."""
+        ancestors = set(call.line())
+        while (ready := min((ready for ready in self._ready if ready.call in ancestors), default=None)) is not None:
+            self._run(ready)
+
+    def _run(self, ready: _Ready) -> None:
+        if ready is self._ready[0]:
+            heappop(self._ready)
+        else:
+            self._ready.remove(ready)
+            heapify(self._ready)
+        ready.call.scheduled = False
+        if ready.call.outcome is None:
+            self._run_call(self, ready.call)
+
+    def _blocks(self, running: LocalCall, call: LocalCall) -> bool:
+        mailbox = self._mailbox_of(call)
+        return any(ancestor is call or ancestor in mailbox for ancestor in running.line())
+
+    @contextlib.contextmanager
+    def running(self, call: LocalCall) -> Iterator[None]:
+        call.thread = threading.get_ident()
+        self._running.append(call)
+        try:
+            yield
+        finally:
+            call.thread = 0
+            self._running.remove(call)
+            self.lock.notify_all()
+
+    def unlocked(self, call: LocalCall, run: Callable[[], T]) -> T:
+        """Runs a call's user code."""
+        variables = {"FLOW_CALL": call.id, "FLOW_TRACKING": call.tracking, "FLOW_SOCKET": call.socket, "FLOW_ATTEMPT": str(call.attempts or 1)}
+        fields = {"flowparent": call.workflow_id(), "path": call.path or "", "tries": call.tries, "crashes": call.crashes, "maxRetries": call.policy.get("retries", 0)}
+        context = copy_context()
+        context.run(_scope.current.set, None)
+        context.run(_local.set, {**variables, **{name: str(value) for name, value in fields.items()}})
+        with self.running(call):
+            self.lock.release()
+            try:
+                return context.run(run)
+            finally:
+                self.lock.acquire()
+
+    # Ending calls
+
+    def stop(self, call: LocalCall, reason: str, force: bool) -> None:
+        """Cancels a call. Only a crash test can stop a running attempt."""
+        cancelled = {"state": "cancelled", "error": {"type": "cancelled", "message": reason}}
+        if call.outcome is not None:
+            return
+        if call.thread and (call.execution is None or force):
+            call.aborted = reason
+        elif call.progress is not None:
+            call.ending = call.ending or cancelled
+            for step in list(call.waits_for):
+                self.stop(step, reason, force)
+            self.conclude(call)
+        elif call.execution is None or force:
+            self.end(call, cancelled)
+            for child in call.children.values():
+                self.stop(child, reason, force)
+        elif not call.cancelling:
+            call.cancelling = True
+            self._deliver(call, {"kind": "cancel", "reason": reason})
+
+    def inject_cancellation(self, call: LocalCall, reason: str) -> None:
+        self._has_injected_cancellation = True
+        self.stop(call, reason, False)
+
+    def conclude(self, workflow: LocalCall) -> None:
+        """Ends a workflow that has its outcome, once all its steps have stopped."""
+        if workflow.ending is None or any(step.outcome is None and not step.stuck for step in workflow.waits_for):
+            self.end_deadlock(workflow)
+        else:
+            self.end(workflow, workflow.ending)
+
+    def fail(self, call: LocalCall, failure: Json) -> None:
+        self.end(call, {"state": "failed", "error": failure})
+
+    def end(self, call: LocalCall, outcome: Json) -> None:
+        call.outcome, call.awaits = {"id": call.id, "attempts": call.attempts or 1, "artifacts": json.dumps(call.artifacts), **kind_of(call), **outcome}, []
+        if call in (mailbox := self._mailbox_of(call)):
+            held = mailbox[0] is call
+            mailbox.remove(call)
+            if held and mailbox:
+                self.schedule(mailbox[0])
+        if call.key and self._reminders.get(call.key, {}).get(call.socket) is call:
+            del self._reminders[call.key][call.socket]
+            if call.every and outcome["state"] != "cancelled":
+                self._remind(call, call.socket, call.every, call.every)
+        if call.parent is None:
+            return
+        if call.path is not None:
+            self.schedule(call.parent)
+        elif call.number:
+            value = {"value": json.loads(outcome["result"])} if "result" in outcome else {"error": outcome["error"]}
+            self._deliver(call.parent, {"kind": "outcome", "request": call.number, "state": outcome["state"].upper(), **value})
+        else:
+            self.bury(call)
+
+    def bury(self, call: LocalCall) -> None:
+        if call.outcome is not None and call.outcome["state"] == "failed":
+            self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))
+
+    # Actors
+
+    def commit(self, call: LocalCall, changes: Json) -> None:
         """Applies a method's changes to its actor."""
         assert call.key is not None
         if changes.get("delete_state"):
             self.states.pop(call.key, None)
-            self._activations.pop(call.key, None)
+            self.activations.pop(call.key, None)
             for reminder in self._reminders.pop(call.key, {}).values():
                 if reminder is not call:
-                    self._cancel(reminder, "", False)
+                    self.stop(reminder, "", False)
         elif "state" in changes:
             self.states[call.key] = json.dumps(changes["state"])
         for change in changes.get("reminders", ()):
             socket = f"{call.key[0]}.{change['method']}"
             if (previous := self._reminders.get(call.key, {}).pop(socket, call)) is not call:
-                self._cancel(previous, "", False)
+                self.stop(previous, "", False)
             if not change.get("cancel"):
                 self._remind(call, socket, change["after"], change.get("every", 0))
 
@@ -437,106 +452,31 @@ class Scheduler:
         reminder = self._create({**request_for(socket, [by.key[1]], {}), "delay": after}, 0, by)
         reminder.every = every
         self._reminders.setdefault(by.key, {})[socket] = reminder
-        self._send(reminder)
+        self.send(reminder)
 
-    # Durable calls
+    # The inputs of durable calls
 
     def _deliver(self, call: LocalCall, received: Json) -> None:
         if call.outcome is None:
             call.received.append({"time": self.now, **received, "number": len(call.received) + 1})
             call.inputs.append(call.received[-1])
-            self._schedule(call)
+            self.schedule(call)
 
-    def _offer(self, call: LocalCall) -> None:
+    def offer(self, call: LocalCall) -> None:
         """Delivers one answer to each open wait that has one."""
         for wait in list(call.awaits):
             name = wait["event"]
             if call.answers.get(name):
                 self._deliver(call, call.answers[name].popleft())
-            elif (answer := self.host._answer_to(name)) is not None:
-                self._deliver(call, {"kind": "event", "event": name, **answer})
+            elif name in self.events:
+                self._deliver(call, {"kind": "event", "event": name, **answer_of(self.events[name])})
             else:
                 continue
             call.awaits.remove(wait)
 
-    def _program(self, call: LocalCall) -> Program:
-        function, args, state = getattr(call.function, "function", call.function), call.args, self.states.get(call.key) if call.key else None
 
-        def load() -> tuple[list[Any], Json, Json | None]:
-            *positional, named = _codec.loads(args)
-            return positional, named, _encoding.decode(state) if state else None
-
-        file = inspect.unwrap(function).__code__.co_filename
-        actor, actor_id = (call.function.cls, call.key[1]) if call.key else (None, "")
-        return Program(function, file, load, lambda value, what: encode(value, what, function), _muted, actor, actor_id, tuple(_signature.routes(function)))
-
-    def _turn(self, call: LocalCall) -> None:
-        execution = call.execution = call.execution or CheckedExecution(self._program(call), os.urandom(16).hex(), VERSION)
-        unread_answers = any(call.answers.values()) or self.host._has_answers()
-        turn = {"number": execution.number + 1, "time": self.now, "inputs": _codec.loads(json.dumps(call.inputs)), "unread_answers": unread_answers}
-        call.inputs, call.awaits, call.waits_for = [], [], []
-        try:
-            ending = self._unlocked(call, lambda: outside_loop(lambda: execution.run(turn)))
-        except Stall as stall:
-            call.stalled = f"{call.socket}: {stall}"
-            outside_loop(execution.discard)
-            raise Stalled(call.stalled) from None
-        changes = json.loads(ending.changes)
-        for request in changes.get("requests", ()):
-            self._request(call, request)
-        self._set_timer(call, changes.get("deadline", 0))
-        if ending.state != "suspended":
-            self._end_round(call, ending, changes)
-            return
-        call.awaits, call.waits_for = changes.get("awaits", []), [call.children[number] for number in changes.get("waits", ())]
-        self._offer(call)
-        self._end_deadlock(call)
-        if call.inputs or changes.get("more") or 0 < call.deadline <= self.now:
-            self._schedule(call)
-
-    def _request(self, call: LocalCall, request: Json) -> None:
-        if request["kind"] == "cancel":
-            if request["of"] in call.children:
-                self._cancel(call.children[request["of"]], "", False)
-            return
-        child = self._child(call, request)
-        if isinstance(child, dict):
-            failure, child = child, LocalCall({}, call.depth, call)
-            child.number, call.children[request["number"]] = request["number"], child
-            self._fail(child, failure)
-        else:
-            child.number, call.children[request["number"]] = request["number"], child
-            self._send(child)
-
-    def _end_round(self, call: LocalCall, ending: Ending, changes: Json) -> None:
-        assert call.execution is not None
-        call.execution.discard()
-        unseen = {*changes.get("orphans", ()), *(received.get("request") for received in call.inputs)}
-        for number, child in call.children.items():
-            child.number = 0
-            if number in unseen:
-                self._bury(child)
-        unread = [call.received[number - 1] for number in changes.get("unread", ())] + call.inputs
-        call.execution, call.children, call.inputs, call.received = None, {}, [], []
-        for received in reversed(unread):
-            if received["kind"] == "event":
-                call.answers.setdefault(received["event"], deque()).appendleft(received)
-        if ending.state == "continued":
-            call.args = json.dumps(changes["continue_as_new"])
-            call.execution = CheckedExecution(self._program(call), os.urandom(16).hex(), VERSION)
-            call.cancelling = False
-            for received in unread:
-                if received["kind"] == "cancel":
-                    self._cancel(call, received["reason"], False)
-            self._schedule(call)
-        elif ending.error is not None:
-            self._fail(call, self._describe(ending.error))
-        elif ending.state == "cancelled":
-            self._end(call, {"state": "cancelled", "error": {"type": "cancelled"}})
-        else:
-            if call.key:
-                self._commit(call, changes)
-            self._end(call, {"state": "finished", "result": ending.result.decode()})
+def kind_of(call: LocalCall) -> dict[str, str]:
+    return {"kind": "FUNCTION_GENERATOR"} if is_generator(call.function) else {}
 
 
 def _unwrap(tree: Any) -> Json | None:
@@ -550,51 +490,7 @@ def _unwrap(tree: Any) -> Json | None:
     if not isinstance(tree, dict) or "run" not in tree or tree.get("input", True):
         return None
     policy = {name: value for name, value in tree.items() if name not in ("run", "args", "named", "priority", "input")}
-    if not policy or not policy.keys() <= {"retries", "retry_delay", "timelimit", "no_retry"}:
+    if not policy or not policy.keys() <= set(_policies.NAMES):
         return None
     _check.check_policy(policy)
-    return {**request_for(tree["run"], tree.get("args", []), tree.get("named", {})), "delay": delay}
-
-
-def _is_readonly(method: Method) -> bool:
-    return getattr(method.function, "__readonly__", False) is True
-
-
-@contextlib.contextmanager
-def _muted() -> Iterator[None]:
-    with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
-        yield
-
-
-def encode(value: Any, what: str, function: Any = None) -> bytes:
-    """Returns a value's JSON, or rejects it as a worker would."""
-    try:
-        if what != "result":
-            text = _encoding.encode(value, "the " + what)
-        elif is_durable(function):
-            text = _encoding.encode(value, "the result", {_encoding.UPLOADS: _codec.Encoder(_codec.IN_DURABLE)}, hasattr(function, "__binary__"))
-        else:
-            text = _signature.stored(value, "the result", function)
-        _check.check_string_keys(value)
-    except Refused as refusal:
-        raise Rejected(str(refusal).replace("the result", "the " + what, 1)) from None
-    return text.encode()
-
-
-def request_for(socket: str, positional: list[Any], named: Mapping[str, Any]) -> Json:
-    return {"socket": socket, "positional": [_signature.stored(value) for value in positional], "named": {name: _signature.stored(value) for name, value in named.items()}}
-
-
-def arguments_of(request: Mapping[str, Any], decode: Callable[[str], Any] = _encoding.decode) -> tuple[list[Any], Json]:
-    if "positional" in request:
-        return [decode(v) for v in request["positional"]], {n: decode(v) for n, v in request["named"].items()}
-    data = decode(request["data"])
-    return (data, {}) if isinstance(data, list) else ([], data)
-
-
-def outside_loop(run: Callable[[], T]) -> T:
-    """Calls a function that needs an event loop of its own. A thread has at most one, so an async caller blocks."""
-    if asyncio._get_running_loop() is None:
-        return run()
-    with ThreadPoolExecutor(1) as other:
-        return other.submit(copy_context().run, run).result()
+    return {**request_for(tree["run"], tree.get("args", []), tree.get("named", {})), "delay": delay, "policy": policy}

@@ -1,0 +1,178 @@
+"""Runs the attempts of plain functions and methods in testing.local. The caller holds the scheduler's lock."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import json
+from collections.abc import AsyncIterator, Generator
+from typing import Any, Callable, TypeVar
+
+from .._durable import _scope
+from .._durable._transaction import Activation, Rejected, Transaction, bounded, check_result
+from .._transport import _encoding
+from ..call import _local_artifacts, _local_checkpoints
+from ..errors import Refused, Retry
+from ..tree import Tree
+from . import _policies, _signature
+from ._failures import Stalled, failure_of
+from ._injection import Attempt, FaultyAttempt, Stopped
+from ._local_calls import Scheduler
+from ._payloads import Json, arguments_of, encode
+from ._records import Document, LocalCall
+from ._sockets import Saved, is_generator, is_readonly
+from ._threads import outside_loop
+
+T = TypeVar("T")
+
+
+class _Appender:
+    """Stores the items and checkpoints of an attempt. A generator's checkpoint is stored with its next item."""
+
+    def __init__(self, call: LocalCall) -> None:
+        self._call, self._checkpoint = call, call.checkpoint
+
+    def checkpoint(self, value: Any) -> None:
+        self._checkpoint = bounded(encode(value, "checkpoint"), "checkpoint")
+        if not is_generator(self._call.function):
+            self._call.checkpoint = self._checkpoint
+
+    def last(self) -> Any:
+        return _encoding.decode(self._checkpoint.decode())
+
+    def drain(self, generator: Generator[Any, Any, Any]) -> Any:
+        with contextlib.closing(generator):
+            while True:
+                try:
+                    self._add(next(generator))
+                except StopIteration as stop:
+                    return stop.value
+
+    async def drain_async(self, generator: AsyncIterator[Any]) -> None:
+        async for item in generator:
+            self._add(item)
+
+    def _add(self, item: Any) -> None:
+        self._call.items.append(bounded(encode(item, "item"), "item").decode())
+        self._call.checkpoint = self._checkpoint
+
+
+def run_function(scheduler: Scheduler, call: LocalCall) -> None:
+    """Runs an attempt of a plain function. If it returns a workflow, that is stored in call.document."""
+    function, appender = call.function, _Appender(call)
+
+    def run(attempt: Attempt) -> bytes | Document:
+        _local_checkpoints.set(appender)
+        positional, named = arguments_of(call.request)
+        with attempt.watching(function):
+            value = _signature.call(function, positional, named)
+            if inspect.isgenerator(value) and is_generator(function):
+                value = appender.drain(value)
+            elif inspect.isasyncgen(value) and is_generator(function):
+                value = appender.drain_async(value)
+        value = _awaited(value, attempt, function)
+        return _document(value, call) if isinstance(value, Tree) else encode(value, "result", function)
+
+    returned = _attempt(scheduler, call, run)
+    if isinstance(returned, bytes):
+        scheduler.end(call, {"state": "finished", "result": returned.decode()})
+    elif returned is not None:
+        call.document = returned
+        if call.path is not None:  # the step's workflow runs the returned one
+            scheduler.end(call, {"state": "finished", "result": "null"})
+
+
+def _document(tree: Tree[Any], call: LocalCall) -> Document:
+    try:
+        text = _signature.stored(tree.document, "the result", call.function)
+    except Refused as refusal:
+        raise Rejected(str(refusal)) from None
+    positional, named = arguments_of(call.request, json.loads) if isinstance(call.function, Saved) else ([], {})
+    return Document(text, next(map(json.dumps, [*positional, *named.values()]), None))
+
+
+def run_method(scheduler: Scheduler, call: LocalCall) -> None:
+    key, method = call.key, call.function
+    assert key is not None
+    transaction, state, cached = Transaction(method.cls, key[1]), scheduler.states.get(key), scheduler.activations.pop(key, None)
+
+    def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
+        _scope.current.set(transaction)
+        activation = cached or Activation(transaction, encode)
+        activation.load(_encoding.decode(state) if state else None)
+        *positional, named = _encoding.decode(call.args)
+        with attempt.watching(method.function):
+            value = _signature.call(method.function, [activation.instance, *positional], named)
+        value = _awaited(value, attempt, method.function)
+        check_result(value)
+        result = encode(value, "result", method.function)
+        readonly = is_readonly(method)
+        return activation, result, transaction.commit(None if transaction.deleted else activation.changed(initial=not readonly), readonly)
+
+    try:
+        returned = _attempt(scheduler, call, run)
+    finally:
+        transaction.ended = True
+    if returned is None:
+        return
+    activation, result, text = returned
+    changes = json.loads(text or "{}")
+    children = [scheduler.child(call, request) for request in changes.get("requests", ())]
+    if rejected := next((child for child in children if isinstance(child, dict)), None):
+        scheduler.fail(call, rejected)
+        return
+    scheduler.activations[key] = activation
+    scheduler.commit(call, changes)
+    for child in children:
+        assert isinstance(child, LocalCall)
+        scheduler.send(child)
+    scheduler.end(call, {"state": "finished", "result": result.decode()})
+
+
+def _awaited(value: Any, attempt: Attempt, function: Any) -> Any:
+    def run() -> Any:
+        with attempt.watching(function):
+            return asyncio.run(value)
+
+    return outside_loop(run) if inspect.iscoroutine(value) else value
+
+
+def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]) -> T | None:
+    """Runs an attempt, and returns its value. Without a value, it ends the call or arranges another attempt."""
+    plan = scheduler.plan
+    attempt = Attempt() if plan is None or isinstance(call.function, Saved) else FaultyAttempt(scheduler, plan, call)
+    call.attempts, call.artifacts = call.attempts + 1, {}
+
+    def run() -> T:
+        _local_artifacts.set(call.artifacts)
+        return attempt.run(lambda: body(attempt))
+
+    try:
+        return scheduler.unlocked(call, run)
+    except Stalled:
+        raise
+    except Stopped as stopped:
+        if stopped.kind == "crash":
+            call.crashes += 1
+            scheduler.schedule(call)
+        elif stopped.kind == "timeout":
+            _retry_or_fail(scheduler, call, {"type": "timeout", "message": "the call exceeded its time limit"})
+        else:
+            scheduler.stop(call, call.aborted or "", False)
+    except Rejected as error:
+        scheduler.fail(call, failure_of(error))
+    except Exception as error:
+        _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else 0)
+    return None
+
+
+def _retry_or_fail(scheduler: Scheduler, call: LocalCall, failure: Json, requested_delay: int = 0) -> None:
+    call.tries += 1
+    delay = _policies.retry_delay(call.policy, call.tries, failure) if call.policy else None
+    if delay is None:
+        scheduler.fail(call, failure)
+    elif delay := requested_delay or delay:
+        scheduler.set_timer(call, scheduler.now + 1000 * delay)
+    else:
+        scheduler.schedule(call)

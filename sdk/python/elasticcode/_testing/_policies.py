@@ -1,0 +1,55 @@
+"""Retry policies and ordering settings, which testing.local applies only in crash tests."""
+
+from __future__ import annotations
+
+import inspect
+import json
+from collections.abc import Mapping
+from typing import Any, Callable
+
+from .._values._time import milliseconds
+from ._failures import type_name
+from ._payloads import Json, arguments_of
+
+NAMES = ("retries", "retry_delay", "timelimit", "no_retry")
+_MAX_BACKOFF = 3_600_000  # milliseconds
+
+
+def merged(settings: Mapping[str, Any], own: Mapping[str, Any]) -> Json:
+    """Returns a call's policy. Its own options override the socket's settings, and add to no_retry."""
+    kinds = settings.get("no_retry", ())
+    kinds = [kinds] if isinstance(kinds, (str, type)) else kinds
+    names = [kind if isinstance(kind, str) else type_name(kind) for kind in kinds]
+    return {**{name: settings[name] for name in NAMES if name in settings}, **own, "no_retry": [*names, *own.get("no_retry", ())]}
+
+
+def retry_delay(policy: Mapping[str, Any], tries: int, failure: Json) -> int | None:
+    """Returns the milliseconds until a failed attempt is retried, without jitter, or None if the call fails."""
+    if tries > policy.get("retries", 0) or _matches(failure, policy["no_retry"]):
+        return None
+    return min(milliseconds(policy.get("retry_delay", 0), "retry_delay") << min(tries - 1, 32), _MAX_BACKOFF)
+
+
+def _matches(failure: Json, kinds: list[str]) -> bool:
+    """Reports whether a failure, or every member of an exception group, has one of the types."""
+    if any(f".{name}".endswith(f".{kind}") for name in (failure["type"], *failure.get("bases", ())) for kind in kinds):
+        return True
+    return bool(failure.get("members")) and all(_matches(member, kinds) for member in failure["members"])
+
+
+def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], request: Mapping[str, Any]) -> str | None:
+    """Returns the key whose calls run one at a time, or None if a socket's calls can run in any order."""
+    if settings.get("ordered"):
+        return ""
+    if "per" not in settings or settings.get("concurrency") != 1:
+        return None
+    positional, named = arguments_of(request, json.loads)
+    try:
+        bound = inspect.signature(function).bind_partial(*positional, **named)
+        bound.apply_defaults()
+        value: Any = bound.arguments
+        for field in settings["per"].split("."):
+            value = value[field]
+    except (TypeError, ValueError, LookupError):  # a stand-in can have other parameters
+        return ""
+    return str(value)

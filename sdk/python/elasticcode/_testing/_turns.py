@@ -1,0 +1,115 @@
+"""Runs the turns of durable calls in testing.local. The caller holds the scheduler's lock."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import io
+import json
+import os
+from collections import deque
+from collections.abc import Iterator
+from typing import Any
+
+from .._durable._replay import VERSION, CheckedExecution, Ending, Program
+from .._durable._turn_loop import Stall
+from .._transport import _encoding
+from .._values import _codec
+from . import _injection, _signature
+from ._failures import Stalled, failure_of
+from ._local_calls import Scheduler
+from ._payloads import Json, encode
+from ._records import LocalCall
+from ._threads import outside_loop
+
+
+def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
+    function, args, state = getattr(call.function, "function", call.function), call.args, scheduler.states.get(call.key) if call.key else None
+
+    def load() -> tuple[list[Any], Json, Json | None]:
+        *positional, named = _codec.loads(args)
+        return positional, named, _encoding.decode(state) if state else None
+
+    file = inspect.unwrap(function).__code__.co_filename
+    actor, actor_id = (call.function.cls, call.key[1]) if call.key else (None, "")
+    program = Program(function, file, load, lambda value, what: encode(value, what, function), _muted, actor, actor_id, tuple(_signature.routes(function)))
+    seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
+    return CheckedExecution(program, seed, VERSION)
+
+
+def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
+    execution = call.execution = call.execution or _start_round(scheduler, call)
+    unread_answers = any(call.answers.values()) or bool(scheduler.events)
+    turn = {"number": execution.number + 1, "time": scheduler.now, "inputs": _codec.loads(json.dumps(call.inputs)), "unread_answers": unread_answers}
+    call.inputs, call.awaits, call.waits_for = [], [], []
+    try:
+        ending = scheduler.unlocked(call, lambda: outside_loop(lambda: execution.run(turn)))
+    except Stall as stall:
+        call.stalled = f"{call.socket}: {stall}"
+        outside_loop(execution.discard)
+        raise Stalled(call.stalled) from None
+    changes = json.loads(ending.changes)
+    for request in changes.get("requests", ()):
+        _request(scheduler, call, request)
+    scheduler.set_timer(call, changes.get("deadline", 0))
+    if ending.state != "suspended":
+        _end_round(scheduler, call, ending, changes)
+        return
+    call.awaits, call.waits_for = changes.get("awaits", []), [call.children[number] for number in changes.get("waits", ())]
+    _injection.while_suspended(scheduler, call)
+    scheduler.offer(call)
+    scheduler.end_deadlock(call)
+    if call.inputs or changes.get("more") or 0 < call.deadline <= scheduler.now:
+        scheduler.schedule(call)
+
+
+def _request(scheduler: Scheduler, call: LocalCall, request: Json) -> None:
+    if request["kind"] == "cancel":
+        if request["of"] in call.children:
+            scheduler.stop(call.children[request["of"]], "", False)
+        return
+    child = scheduler.child(call, request)
+    if isinstance(child, dict):
+        failure, child = child, scheduler.new_call({}, call.depth, call)
+        child.number, call.children[request["number"]] = request["number"], child
+        scheduler.fail(child, failure)
+    else:
+        child.number, call.children[request["number"]] = request["number"], child
+        scheduler.send(child)
+
+
+def _end_round(scheduler: Scheduler, call: LocalCall, ending: Ending, changes: Json) -> None:
+    assert call.execution is not None
+    call.execution.discard()
+    unseen = {*changes.get("orphans", ()), *(received.get("request") for received in call.inputs)}
+    for number, child in call.children.items():
+        child.number = 0
+        if number in unseen:
+            scheduler.bury(child)
+    unread = [call.received[number - 1] for number in changes.get("unread", ())] + call.inputs
+    call.execution, call.children, call.inputs, call.received = None, {}, [], []
+    for received in reversed(unread):
+        if received["kind"] == "event":
+            call.answers.setdefault(received["event"], deque()).appendleft(received)
+    if ending.state == "continued":
+        call.args = json.dumps(changes["continue_as_new"])
+        call.execution = _start_round(scheduler, call)
+        call.cancelling = False
+        for received in unread:
+            if received["kind"] == "cancel":
+                scheduler.stop(call, received["reason"], False)
+        scheduler.schedule(call)
+    elif ending.error is not None:
+        scheduler.fail(call, failure_of(ending.error))
+    elif ending.state == "cancelled":
+        scheduler.end(call, {"state": "cancelled", "error": {"type": "cancelled"}})
+    else:
+        if call.key:
+            scheduler.commit(call, changes)
+        scheduler.end(call, {"state": "finished", "result": ending.result.decode()})
+
+
+@contextlib.contextmanager
+def _muted() -> Iterator[None]:
+    with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
+        yield
