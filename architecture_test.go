@@ -75,6 +75,8 @@ func rules() map[string][]string {
 		"internal/signature": {"messages"},
 		// storedrepo converts stored commits to git objects, for the API, the mirrors and flowcli.
 		"internal/storedrepo": {"messages"},
+		// project reads the [tool.elasticcode] table, for nodes and flowcli.
+		"internal/project": {"messages"},
 		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
 		"internal/yamlpaste": {"messages"},
 	}
@@ -97,7 +99,7 @@ func rules() map[string][]string {
 	r["internal/api"] = append(r["internal/api"], "internal/calendar", "internal/signature")
 	r["internal/sink"] = append(r["internal/sink"], "internal/signature")
 	for _, user := range []string{"internal/api", "internal/source", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/storedrepo")
+		r[user] = append(r[user], "internal/storedrepo", "internal/project")
 	}
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/yamlpaste")

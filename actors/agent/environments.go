@@ -224,6 +224,9 @@ func (b *builder) finish(m *prepared) {
 		if m.tried != nil && m.tried.loaded.Manifest != nil {
 			e.manifest = m.tried.loaded.Manifest
 			e.manifest.Revision = e.processor.AppRevision()
+			for _, f := range e.manifest.Functions {
+				f.Edition = e.environment.Edition
+			}
 			if e.environment.Language == messages.Python {
 				e.environment.Functions = withLazyParameters(e.manifest.Functions)
 			}

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/messages"
@@ -24,6 +25,19 @@ func (s sealedSource) Inspect(ctx context.Context, p *messages.Processor) (strin
 		return "", nil, err
 	}
 	return s.codeSource.Inspect(ctx, opened)
+}
+
+// Project reads a repository's table with the processor's credentials.
+func (s sealedSource) Project(ctx context.Context, p *messages.Processor) (*messages.Project, error) {
+	projects, ok := s.codeSource.(backend.Projects)
+	if !ok {
+		return nil, nil
+	}
+	opened, err := s.open(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	return projects.Project(ctx, opened)
 }
 
 func (s sealedSource) Prepare(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {

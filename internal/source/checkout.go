@@ -50,7 +50,7 @@ func (s *Source) checkoutFrom(ctx context.Context, repository string, p *message
 	}
 	var found module
 	c, err := s.checkOut(ctx, repository, want, 0, progress, func(tree *object.Tree) (err error) {
-		found, err = findModule(tree, p)
+		found, err = findCode(tree, p)
 		return err
 	})
 	c.module = found

@@ -34,6 +34,7 @@ type module struct {
 
 	language string            // messages.Python, NodeJS or Shell
 	programs map[string]string // executables by the function that each is; nil: the module is a file
+	table    *messages.Project // nil if the module's project has no table
 }
 
 // byFile is the file to load when the dotted name does not lead to it.

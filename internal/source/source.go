@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -130,10 +131,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 		if commit, err = m.resolve(ctx, p); err != nil {
 			return err
 		}
-		read, err = s.modules.get(keyOf(m.address.key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp()), func() (moduleText, int, error) {
-			read, err := readModule(m, commit, p)
-			return read, len(read.text) + 100*len(read.programs), err
-		})
+		read, err = s.cachedModule(m, commit, p)
 		return err
 	})
 	found, text := read.module, read.text
@@ -160,7 +158,17 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err != nil {
 		return "", nil, err
 	}
+	for _, f := range functions {
+		f.Edition = found.table.GetEdition()
+	}
 	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
+}
+
+func (s *Source) cachedModule(m *mirror, commit string, p *messages.Processor) (moduleText, error) {
+	return s.modules.get(keyOf(m.address.key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp()), func() (moduleText, int, error) {
+		read, err := readModule(m, commit, p)
+		return read, len(read.text) + 100*len(read.programs), err
+	})
 }
 
 func readModule(m *mirror, commit string, p *messages.Processor) (read moduleText, err error) {
@@ -168,7 +176,7 @@ func readModule(m *mirror, commit string, p *messages.Processor) (read moduleTex
 	if err != nil {
 		return read, err
 	}
-	if read.module, err = findModule(tree, p); err != nil || read.programs != nil {
+	if read.module, err = findCode(tree, p); err != nil || read.programs != nil {
 		return read, err
 	}
 	read.text, err = readFile(tree, read.file)
@@ -198,6 +206,9 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		return messages.Environment{}, err
 	}
 	e := messages.Environment{Language: c.module.language, Dir: c.dir, Commit: c.commit, Module: c.module.name, Notes: c.notes}
+	if table := c.module.table; table != nil {
+		e.Edition, e.Root = table.Edition, path.Dir(table.File)
+	}
 	e.FixedHashes, e.Functions = s.needsFixedHashes(ctx, p, c), s.functionsWithBlobs(ctx, p, c)
 	if p.GetApp() != "" {
 		e.Module, e.App, e.AppOptions, e.AppPrefix = p.Module, p.App, p.AppOptions, p.AppPrefix

@@ -82,6 +82,8 @@ type hello struct {
 
 	Blobs string `json:"blobs,omitempty"` // the directory with the input blobs of running calls
 
+	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory
+
 	Restricted bool `json:"restricted,omitempty"` // as in messages.Environment
 
 	App        string   `json:"app,omitempty"` // the kind of app that Module names

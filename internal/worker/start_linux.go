@@ -315,6 +315,12 @@ func (p *Process) greets(env messages.Environment) hello {
 	}
 	maps.Copy(h.Variables, env.Variables)
 	maps.Copy(h.Variables, env.UnitVariables)
+	if env.Edition > 0 {
+		h.Root, h.Variables["FLOW_PROJECT"] = filepath.Join(env.Dir, env.Root), "1"
+	}
+	if env.Edition > 1 {
+		h.Variables["FLOW_EDITION"] = fmt.Sprint(env.Edition)
+	}
 	for name, program := range env.Programs {
 		if h.Programs == nil {
 			h.Programs = map[string]string{}

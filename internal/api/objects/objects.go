@@ -148,11 +148,8 @@ func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages
 	if p == nil {
 		return nil, messages.Errorf(messages.Invalid, "inspect", "", "a processor is required")
 	}
-	commit, functions, err := o.inspect(ctx, p)
-	if err != nil {
-		return nil, rpc.Annotate(ctx, err, "inspect", "module "+p.Module)
-	}
-	return connect.NewResponse(&messages.InspectResponse{Commit: commit, Functions: functions}), nil
+	response, err := o.inspectProject(ctx, p)
+	return rpc.Respond(response, rpc.Annotate(ctx, err, "inspect", "module "+p.Module))
 }
 
 // inspect looks at a processor's code for somebody who waits. That a repository
@@ -184,6 +181,14 @@ func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys b
 	if err == nil {
 		functions, err = supportedFunctions(o.cluster.Level(), p.Module, functions)
 	}
+	if err == nil {
+		err = o.checkProjectLevel(bounded, p, commit)
+	}
+	return commit, functions, unreachable(ctx, err)
+}
+
+// unreachable changes the error about an unreachable repository to one that clients do not retry.
+func unreachable(ctx context.Context, err error) error {
 	var e *messages.Error
 	if ctx.Err() == nil && errors.Is(err, messages.Unavailable) && errors.As(err, &e) {
 		final := *e
@@ -193,7 +198,7 @@ func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys b
 		}
 		err = &final
 	}
-	return commit, functions, err
+	return err
 }
 
 // knowsContainers refuses a container where a node may be of a release that would run the functions outside of it.

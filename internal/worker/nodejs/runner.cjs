@@ -26,7 +26,7 @@ const { Strays } = require('./strays.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, log_marks?: boolean, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, root?: string, log_marks?: boolean, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /** Thrown by process.exit in a function, to end only the call. */
@@ -106,6 +106,7 @@ class Runner {
   }
 
   async load() {
+    if (this.hello.root) process.chdir(this.hello.root);
     await this.module.load(this.hello.file);
     for (const hook of lifecycle.startHooks) await hook();
     this.variables.note();

@@ -1,0 +1,62 @@
+package objects
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/messages"
+)
+
+// inspectProject inspects a processor's code, and adds its table. If the processor names no code, the
+// table in the repository's root selects it.
+func (o *Service) inspectProject(ctx context.Context, p *messages.Processor) (*messages.InspectResponse, error) {
+	p = proto.CloneOf(p)
+	keys := o.guard.LendsKeys(ctx, p.Gitrepo)
+	p.Apart = !keys
+	if p.Module+p.Modulepath == "" {
+		root, err := o.table(ctx, p, "")
+		if err != nil {
+			return nil, err
+		}
+		p.Module, p.App = root.GetModule(), root.GetApp()
+	}
+	commit, functions, err := o.inspectWith(ctx, p, keys)
+	if err != nil {
+		return nil, err
+	}
+	table, err := o.table(ctx, p, commit)
+	return &messages.InspectResponse{Commit: commit, Functions: functions, Project: table}, err
+}
+
+// table returns the table of a processor's code, or nil. commit replaces the processor's git
+// reference, unless it is empty.
+func (o *Service) table(ctx context.Context, p *messages.Processor, commit string) (*messages.Project, error) {
+	projects, ok := o.source.(backend.Projects)
+	if !ok || p.BuiltinEcho {
+		return nil, nil
+	}
+	if commit != "" {
+		p = proto.CloneOf(p)
+		p.Commit = messages.RepositoryCommit(commit)
+	}
+	bounded, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	table, err := projects.Project(bounded, p)
+	return table, unreachable(ctx, err)
+}
+
+// checkProjectLevel rejects code with a table while the network can have nodes that would ignore it.
+func (o *Service) checkProjectLevel(ctx context.Context, p *messages.Processor, commit string) error {
+	level := o.cluster.Level()
+	if level >= messages.LevelProjects {
+		return nil
+	}
+	table, err := o.table(ctx, p, commit)
+	if err != nil || table == nil {
+		return err
+	}
+	return project.NeedsUpgrade(table, level)
+}

@@ -1,0 +1,89 @@
+package project
+
+import (
+	"errors"
+	"io/fs"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+type files map[string]string
+
+func (f files) read(file string) ([]byte, error) {
+	if text, ok := f[file]; ok {
+		return []byte(text), nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+const header = "[tool.elasticcode]\n"
+
+func TestTableSelectsCodeAndEdition(t *testing.T) {
+	for _, c := range []struct {
+		file, text string
+		want       *messages.Project
+	}{
+		{Pyproject, header, &messages.Project{Edition: 2}},
+		{Pyproject, "\uFEFF" + header + `module = "hello"`, &messages.Project{Module: "hello", Edition: 2}},
+		{Pyproject, header + "app = 'shop.*.tasks'\nedition = 1", &messages.Project{Module: "shop.*.tasks", App: messages.AppPython, Edition: 1}},
+		{Pyproject, "[tool]\nelasticcode.django = 'shop.settings'", &messages.Project{Module: "shop.settings", App: messages.AppDjango, Edition: 2}},
+		{"a/" + Pyproject, header + `celery = "shop"`, &messages.Project{Module: "shop", App: messages.AppCelery, Edition: 2}},
+		{PackageJSON, `{"elasticcode": {"module": "hello", "edition": 1}}`, &messages.Project{Module: "hello", Edition: 1}},
+		{"a/" + PackageJSON, `{"elasticcode": {"app": "./x/*.ts, y.js"}}`, &messages.Project{Module: "a/x/*.ts,a/y.js", App: messages.AppNodeJS, Edition: 2}},
+		{Pyproject, "[project]\ndependencies = ['elasticcode']", nil},
+		{Pyproject, "[tool.ruff\nelasticcode", nil},
+		{PackageJSON, `{"dependencies": {"elasticcode": "1"}}`, nil},
+		{PackageJSON, `{"dependencies": {"elasticcode": "1"},}`, nil},
+		{PackageJSON, `[]`, nil},
+	} {
+		if c.want != nil {
+			c.want.File = c.file
+		}
+		if got, err := At(files{c.file: c.text}.read, "a/b"); err != nil || !proto.Equal(got, c.want) {
+			t.Errorf("%s: got %v, %v; want %v", c.text, got, err, c.want)
+		}
+	}
+}
+
+func TestInvalidTableNamesItsFileAndFault(t *testing.T) {
+	for text, want := range map[string]string{
+		header + `modul = "a"`:                  `unknown key "modul"`,
+		header + "module = 'a'\ndjango = 'b'":   "django and module cannot be used together",
+		header + `app = ["a", "b"]`:             "app must be a string",
+		header + `edition = 3`:                  "unknown edition 3",
+		header + `edition = "2"`:                `unknown edition "2"`,
+		header + `edition = [2]`:                "unknown edition",
+		header + `module = hello`:               "line 2",
+		"[tool]\nelasticcode = 'a'":             "expected a table",
+		`{"elasticcode": {"django": "a"}}`:      `unknown key "django"`,
+		`{"elasticcode": {"module": "hello",}}`: "invalid character",
+	} {
+		file := Pyproject
+		if text[0] == '{' {
+			file = PackageJSON
+		}
+		_, err := At(files{file: text}.read, ".")
+		if !errors.Is(err, messages.Invalid) || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), file) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestNearestTableOfTheLanguageApplies(t *testing.T) {
+	repository := files{Pyproject: header, "a/" + Pyproject: header, "a/b/" + Pyproject: "[tool.ruff]", "web/" + PackageJSON: `{"elasticcode": {}}`}
+	for _, c := range []struct{ file, language, want string }{
+		{"a/b/c.py", messages.Python, "a/" + Pyproject},
+		{"web/c.py", messages.Python, Pyproject},
+		{"web/src/c.ts", messages.NodeJS, "web/" + PackageJSON},
+		{"a/c.ts", messages.NodeJS, ""},
+		{"web/c.sh", messages.Shell, "web/" + PackageJSON},
+	} {
+		if got, err := Of(repository.read, c.file, c.language); err != nil || got.GetFile() != c.want {
+			t.Errorf("%s: got %v, %v; want %q", c.file, got, err, c.want)
+		}
+	}
+}
