@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,18 +41,15 @@ flowcli add processor -n proc2 -g file:///srv/processors -m my.module -br develo
 }
 
 func newProcessor(c *cli, cmd *cobra.Command, args []string, t thing) (*messages.Object, error) {
-	if err := settleSlots(cmd); err != nil {
-		return nil, err
-	}
-	if on, _ := cmd.Flags().GetBool("deploy"); on && cmd.Flag("requested-status").Value.String() == "stopped" {
-		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together: --deploy starts the processor, but --requested-status stopped keeps it stopped")
-	}
 	if cmd.Flag("builtin-echo").Changed {
 		t.fields = relaxed(t.fields) // it runs no code
 	}
 	object, err := newObject(cmd, args, t)
 	if err != nil {
 		return nil, err
+	}
+	if on, _ := cmd.Flags().GetBool("deploy"); on && object.RequestedStatus == "stopped" {
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "-d and -rs stopped", "these flags cannot be used together: --deploy starts the processor, but --status stopped keeps it stopped")
 	}
 	if object.RequestedStatus == "" {
 		object.RequestedStatus = "running"
@@ -91,37 +87,11 @@ func (c *cli) unpin(object *messages.Object) {
 	}
 }
 
-// slotFlags are the other ways to give a processor's concurrency.
+// slotFlags adds the short flags that set a processor's concurrency. Each belongs to another spelling,
+// so that two of them with different values are an error.
 func slotFlags(flags *pflag.FlagSet) {
-	flags.Var(&concurrencyValue{}, "workers", "alias for --concurrency; pass a number of workers, or auto or auto:MAX to scale with the load")
-	flags.Var(&concurrencyValue{}, "cpus", "alias for --concurrency, the maximum number of concurrent calls")
 	argv.Short(flags, "workers", "w")
 	argv.Short(flags, "cpus", "cs")
 	argv.SmallNumber(flags, "commit", "concurrency")
-}
-
-// settleSlots makes one number of the flags that give a concurrency.
-func settleSlots(cmd *cobra.Command) error {
-	flags := cmd.Flags()
-	var given []string
-	value := ""
-	for _, name := range []string{"concurrency", "workers", "cpus"} {
-		f := flags.Lookup(name)
-		if !f.Changed {
-			continue
-		}
-		given = append(given, fmt.Sprintf("--%s %s", name, f.Value))
-		if value != "" && value != f.Value.String() {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), strings.Join(given, " and "), "conflicting values: these flags are aliases, so pass only one of them")
-		}
-		value = f.Value.String()
-	}
-	switch value {
-	case "":
-		return nil
-	case "0":
-		return messages.Errorf(messages.Invalid, cmd.CommandPath(), given[0], "concurrency must be at least 1").
-			WithHint("to stop the processor, pass -rs stopped or run: flowcli proc stop NAME")
-	}
-	return flags.Set("concurrency", value)
+	flags.Lookup("concurrency").Annotations[listedShortKey] = []string{"w"}
 }

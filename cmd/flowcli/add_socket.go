@@ -14,6 +14,7 @@ import (
 const maxRaises = 5
 
 func newAddSocket(c *cli, t thing) *cobra.Command {
+	t.fields = withoutAlias(t.fields, "concurrency") // this command has its own flag with that name
 	cmd := addCommand(c, t)
 	cmd.Long = `Add a socket, which is the address and durable mailbox of one function in a
 processor's module.`

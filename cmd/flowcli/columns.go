@@ -2,11 +2,8 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -43,26 +40,6 @@ func reference(name string, kind messages.Kind, get func(o *messages.Object) str
 	return column{name, func(o *messages.Object, called nameOf) string { return called(kind, get(o)) }}
 }
 
-// shownFields are the columns of fields that say under which they are shown.
-func shownFields(fields []field) (columns []column) {
-	for _, f := range fields {
-		if f.column != "" {
-			columns = append(columns, text(f.column, func(o *messages.Object) string { return valueAt(o, f.path) }))
-		}
-	}
-	return columns
-}
-
-// valueAt is what stands in an object where a path leads; see set.
-func valueAt(object *messages.Object, path string) string {
-	at := object.ProtoReflect()
-	names := strings.Split(path, ".")
-	for _, name := range names[:len(names)-1] {
-		at = at.Get(at.Descriptor().Fields().ByName(protoreflect.Name(name))).Message()
-	}
-	return at.Get(at.Descriptor().Fields().ByName(protoreflect.Name(names[len(names)-1]))).String()
-}
-
 var (
 	status    = text("Status", func(o *messages.Object) string { return o.Status })
 	requested = text("Requested Status", func(o *messages.Object) string { return o.RequestedStatus })
@@ -85,10 +62,12 @@ var processorColumns = standard(
 	status,
 )
 
-var socketColumns = standard(slices.Concat([]column{
+var socketColumns = standard(
 	reference("Processor", messages.Kind_KIND_PROCESSOR, func(o *messages.Object) string { return o.GetSocket().GetProcessor() }),
 	reference("Queue", messages.Kind_KIND_QUEUE, func(o *messages.Object) string { return o.GetSocket().GetQueue() }),
-}, shownFields(socketFields), []column{status})...)
+	text("Task", func(o *messages.Object) string { return o.GetSocket().GetFunction() }),
+	status,
+)
 
 var networkColumns = standard(
 	text("Keep", func(o *messages.Object) string { return bound(o.GetNetwork().GetKeepAge(), " ms") }),

@@ -134,9 +134,10 @@ func (c *cli) completeFields(cmd *cobra.Command) {
 	}
 	for _, t := range things() {
 		for _, f := range t.fields {
-			flag := cmd.Flags().Lookup(f.long)
-			if choice, ok := flagChoice(flag); ok {
-				c.register(cmd, f.long, cobra.FixedCompletions(choice, cobra.ShellCompDirectiveNoFileComp))
+			for _, long := range append([]string{f.long}, f.aliases...) {
+				if choice, ok := flagChoice(cmd.Flags().Lookup(long)); ok {
+					c.register(cmd, long, cobra.FixedCompletions(choice, cobra.ShellCompDirectiveNoFileComp))
+				}
 			}
 		}
 	}

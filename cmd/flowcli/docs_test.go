@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 )
@@ -130,8 +131,20 @@ func writeManualOf(b *strings.Builder, cmd *cobra.Command) {
 		long = cmd.Short + "."
 	}
 	fmt.Fprintf(b, "%s\n\n```\n%s\n", long, usageLine(cmd))
-	if lines := flagLines(localFlags(cmd)); lines != "" {
-		fmt.Fprintf(b, "\n%s", lines)
+	for _, group := range flagGroups(cmd) {
+		if group.title != generalOptions {
+			fmt.Fprintf(b, "\n%s:", group.title)
+		}
+		fmt.Fprintf(b, "\n%s", flagLines(group.flags))
+	}
+	var hidden []*pflag.Flag
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if topicOf(f) == unlisted {
+			hidden = append(hidden, f)
+		}
+	})
+	if len(hidden) > 0 {
+		fmt.Fprintf(b, "\n%s:\n%s", unlisted, flagLines(hidden))
 	}
 	b.WriteString("```\n")
 	if !cmd.Parent().HasParent() && len(cmd.Aliases) > 0 {

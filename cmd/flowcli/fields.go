@@ -17,17 +17,18 @@ import (
 
 // field is one thing about an object that people set.
 type field struct {
-	path     string // where it stands in an object: processor.gitrepo, requested_status
-	long     string // its flag
-	short    string // the flag's short form, or none
+	path     string   // where it stands in an object: processor.gitrepo, requested_status
+	long     string   // its flag
+	short    string   // the flag's short form, or none
+	aliases  []string // other long flags, which help does not list
 	usage    string
+	topic    string // its group in help
 	form     form
 	choices  []string
 	empty    string // the choice that is kept as no text; empty: none
 	initial  string // what add sets when the flag is absent
 	required bool   // add cannot do without
 	only     only   // the one verb that has it
-	column   string // under which ls shows it; empty: it does not
 }
 
 // form is how a field's value is written.
@@ -139,9 +140,9 @@ func define(flags *pflag.FlagSet, fields []field) {
 		if f.required {
 			usage += " [required]"
 		}
-		flags.Var(f.value(), f.long, usage)
-		if f.form == asSwitch {
-			argv.Optional(flags, f.long, "true", "true", "false")
+		f.defineAs(flags, f.long, usage, f.topic)
+		for _, alias := range f.aliases {
+			f.defineAs(flags, alias, "same as --"+f.long, unlisted)
 		}
 		if f.short != "" {
 			argv.Short(flags, f.long, f.short)
@@ -149,11 +150,38 @@ func define(flags *pflag.FlagSet, fields []field) {
 	}
 }
 
+func (f field) defineAs(flags *pflag.FlagSet, long, usage, group string) {
+	flags.Var(f.value(), long, usage)
+	topic(flags, group, long)
+	if f.form == asSwitch {
+		argv.Optional(flags, long, "true", "true", "false")
+	}
+}
+
+// given returns the flag that sets the field, in any spelling, or nil.
+func (f field) given(cmd *cobra.Command) (found *pflag.Flag, err error) {
+	for _, long := range append([]string{f.long}, f.aliases...) {
+		switch flag := cmd.Flags().Lookup(long); {
+		case flag == nil || !flag.Changed:
+		case found == nil:
+			found = flag
+		case found.Value.String() != flag.Value.String():
+			return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), typed(found)+" and "+typed(flag), "conflicting values: these flags are aliases, so pass only one of them")
+		}
+	}
+	return found, nil
+}
+
+func typed(flag *pflag.Flag) string { return "--" + flag.Name + " " + flag.Value.String() }
+
 // fill puts the flags that were given into an object, and gives their paths.
 func fill(cmd *cobra.Command, fields []field, object *messages.Object) (paths []string, err error) {
 	for _, f := range fields {
-		flag := cmd.Flags().Lookup(f.long)
-		if flag == nil || !flag.Changed {
+		flag, err := f.given(cmd)
+		if err != nil {
+			return nil, err
+		}
+		if flag == nil {
 			continue
 		}
 		if err := set(object, f.path, flag.Value); err != nil {
@@ -161,6 +189,10 @@ func fill(cmd *cobra.Command, fields []field, object *messages.Object) (paths []
 		}
 		paths = append(paths, f.path)
 		if v, ok := flag.Value.(*concurrencyValue); ok {
+			if v.String() == "0" {
+				return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), typed(flag), "concurrency must be at least 1").
+					WithHint("to stop the processor, pass -rs stopped or run: flowcli proc stop NAME")
+			}
 			// A number turns auto off without naming the field, which older nodes would reject.
 			if object.GetProcessor().Auto = v.auto; v.auto {
 				paths = append(paths, "processor.auto")
@@ -192,7 +224,11 @@ func fillInitial(cmd *cobra.Command, fields []field, object *messages.Object) er
 func missing(cmd *cobra.Command, fields []field) error {
 	var names []string
 	for _, f := range fields {
-		if flag := cmd.Flags().Lookup(f.long); f.required && (flag == nil || flag.Value.String() == "") {
+		flag, err := f.given(cmd)
+		if err != nil {
+			return err
+		}
+		if f.required && (flag == nil || flag.Value.String() == "") {
 			name := "--" + f.long
 			if f.short != "" {
 				name = "-" + f.short + "/" + name

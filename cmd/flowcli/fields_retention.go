@@ -17,8 +17,5 @@ func retentionFields(spec, parent string) []field {
 	}
 }
 
-var keepBytesField = field{path: "socket.keep_bytes", long: "keep-bytes", form: asSize,
-	usage: "storage limit for the data of finished calls, such as 200GiB; the oldest calls are deleted first; to limit workflows too, set it on the network; 0 uses the network's setting (default 0)"}
-
 var networkKeepBytesField = field{path: "network.keep_bytes", long: "keep-bytes", form: asSize,
 	usage: "storage limit for the data of each socket's finished calls and of each partition's finished workflows, such as 200GiB; 0 means no limit (default 0)"}

@@ -34,8 +34,8 @@ func writeHelp(c *cli, cmd *cobra.Command) {
 	} else if children := visible(cmd); len(children) > 0 {
 		fmt.Fprintf(w, "\nCommands:\n%s", fold(commandLines(children), c.columns()))
 	}
-	if lines := flagLines(localFlags(cmd)); lines != "" {
-		fmt.Fprintf(w, "\nOptions:\n%s", fold(lines, c.columns()))
+	for _, group := range flagGroups(cmd) {
+		fmt.Fprintf(w, "\n%s:\n%s", group.title, fold(flagLines(group.flags), c.columns()))
 	}
 	if cmd.HasParent() {
 		fmt.Fprintf(w, "\nGlobal options: %s --help\n", called)
@@ -121,7 +121,7 @@ func flagLines(flags []*pflag.Flag) string {
 // flagName is a flag in its short and long forms, with what it takes.
 func flagName(f *pflag.Flag) string {
 	var forms []string
-	for _, s := range argv.Shorts(f) {
+	for _, s := range slices.Concat(argv.Shorts(f), f.Annotations[listedShortKey]) {
 		forms = append(forms, "-"+s)
 	}
 	name := strings.Join(append(forms, "--"+f.Name), ", ")

@@ -34,7 +34,7 @@ func things() []thing {
 		},
 		{
 			kind: messages.Kind_KIND_SOCKET, name: "socket", plural: "sockets",
-			fields: append(slices.Concat(socketFields, retentionFields("socket", "queue")), keepBytesField), columns: socketColumns,
+			fields: socketFields, columns: socketColumns,
 		},
 		{
 			kind: messages.Kind_KIND_PLUG, name: "plug", plural: "plugs",

@@ -156,7 +156,7 @@ flowcli update mailbox shop.export acme --reset`,
 	resume := flags.Bool("resume", false, "let this mailbox's calls start again, after --pause")
 	reset := flags.Bool("reset", false, "reset this mailbox's limits to those set on the socket, and resume the mailbox if it is paused")
 	argv.Guess(cmd, "did you mean --concurrency?", "--key-concurrency")
-	argv.Guess(cmd, "did you mean --rate?", "--key-rate", "--ratelimit")
+	argv.Guess(cmd, "did you mean --rate?", "--key-rate", "--ratelimit", "--rate-limit")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) > 2:

@@ -77,7 +77,7 @@ flowcli spawn -g . --app 'shop.*.tasks' --env SQL_HOST=db
 flowcli spawn -g . --django shop.settings --env-file .env
 flowcli spawn -g . --celery proj.celery -w 8 --beat
 flowcli spawn -g . --celery proj.celery --dry-run
-flowcli spawn -g builtin:http -n ledger --secret URL=LEDGER_URL --secret TOKEN=LEDGER_TOKEN
+flowcli spawn -g builtin:http -n ledger --secrets URL=LEDGER_URL,TOKEN=LEDGER_TOKEN
 flowcli spawn -n proc1`,
 		Args: noWordToSpawn,
 	}
@@ -87,7 +87,7 @@ flowcli spawn -n proc1`,
 	flags.String("queue", "", "name of the queue (default the processor's name)")
 	argv.Short(flags, "name", "n")
 	argv.Short(flags, "queue", "q")
-	define(flags, without(fields, "requested-status", "builtin-echo"))
+	define(flags, without(fields, "status", "builtin-echo"))
 	slotFlags(flags)
 	timeout := &durationValue{bare: second}
 	flags.Var(timeout, "timeout", "how long to wait until the processor is ready, in seconds or with a unit (default no timeout)")
@@ -102,6 +102,8 @@ flowcli spawn -n proc1`,
 	for _, f := range appFlags {
 		flags.String(f.flag, "", f.usage)
 	}
+	topic(flags, "Code", "app", "django", "celery", "queues")
+	topic(flags, "Environment", "env-file")
 	c.completeFields(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *dryRun {
@@ -175,9 +177,6 @@ type spawning struct {
 }
 
 func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error) {
-	if err := settleSlots(cmd); err != nil {
-		return nil, err
-	}
 	object := &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Enabled: true, RequestedStatus: "running"}
 	paths, err := fill(cmd, fields, object)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	runner "github.com/elasticcode/flow/internal/worker/python"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 	sdk "github.com/elasticcode/flow/sdk/python"
 )
 
@@ -102,6 +103,9 @@ func (c *cli) importApp(ctx context.Context, p *messages.Processor) (*messages.M
 	manifest := new(messages.Manifest)
 	if err := protojson.Unmarshal(text, manifest); err != nil {
 		return nil, messages.Errorf(messages.Invalid, dryRunOp, p.Module, "a task has an invalid setting: %v", err)
+	}
+	if err := setting.Resolve(manifest); err != nil {
+		return nil, err
 	}
 	if len(manifest.Sockets) == 0 {
 		return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task")

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,16 +13,8 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
-	"github.com/elasticcode/flow/messages/rate"
+	"github.com/elasticcode/flow/messages/setting"
 )
-
-// settingFlags maps the arguments of @task, @durable and @actor to socket flags.
-var settingFlags = map[string]string{
-	"retries": "retries", "retry_delay": "retrydelay", "no_retry": "no-retry", "timelimit": "timelimit", "rate": "ratelimit", "ordered": "ordered",
-	"cron": "cron", "timezone": "timezone", "interval": "interval", "missed": "missed", "overlap": "overlap", "description": "description",
-	"per": "per", "concurrency": "key-concurrency", "key_rate": "key-rate", "max_waiting": "max-waiting", "busy": "busy",
-	"debounce": "debounce", "max_wait": "max-wait", "cache": "cache", "expire": "expire",
-}
 
 // codeSettings holds the socket settings from a function's decorator, and the paths of their fields.
 type codeSettings struct {
@@ -34,49 +24,27 @@ type codeSettings struct {
 
 // declaredSettings returns the settings that a node read from a function's decorators. A node of an
 // earlier release reports none, so the source code is parsed instead.
-func declaredSettings(reported []*messages.Setting, source string) (all []literal.Setting) {
-	if len(reported) == 0 {
-		return literal.Settings(source)
+func declaredSettings(reported []*messages.Setting, source string) (all []*messages.Setting) {
+	if len(reported) > 0 {
+		return reported
 	}
-	for _, s := range reported {
-		all = append(all, literal.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})
+	for _, s := range literal.Settings(source) {
+		all = append(all, &messages.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})
 	}
 	return all
 }
 
-// settingsIn parses the settings in a function's decorators.
-func settingsIn(function, source string, reported ...*messages.Setting) (codeSettings, error) {
-	object := &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{}}}
-	said := codeSettings{socket: object.GetSocket()}
-	for _, s := range declaredSettings(reported, source) {
-		if s.Name == "binary" || s.Name == "convert" || s.Name == "name" && strings.Contains(function, ".") { // not settings of the socket
-			continue
-		}
-		refuse := func(why string, args ...any) error {
-			return messages.Errorf(messages.Invalid, "read settings of", function, "%s=%s: %s", s.Name, s.Value, fmt.Sprintf(why, args...))
-		}
-		at := slices.IndexFunc(socketFields, func(f field) bool { return f.long == settingFlags[s.Name] })
-		if at < 0 {
-			return said, hinted{refuse("unknown setting"), "valid settings are: " + strings.Join(slices.Sorted(maps.Keys(settingFlags)), ", ") + ", binary, convert"}
-		}
-		if s.Unread {
-			return said, hinted{refuse("the value must be a literal, because spawn reads the module without running it"), `for example: retries=3, retry_delay="5m", no_retry=[ValueError]`}
-		}
-		f := socketFields[at]
-		value := f.value()
-		if err := value.Set(s.Value); err != nil {
-			return said, refuse("%v", err)
-		}
-		if err := set(object, f.path, value); err != nil {
-			return said, err
-		}
-		said.paths = append(said.paths, f.path)
+// settingsIn parses the settings in the decorators of a module's function.
+func settingsIn(function, source string, reported ...*messages.Setting) (said codeSettings, err error) {
+	f := &messages.Function{Name: function, Settings: declaredSettings(reported, source)}
+	if strings.Contains(function, ".") {
+		f.Kind = messages.FunctionKind_FUNCTION_METHOD
+	} else if at := slices.IndexFunc(f.Settings, func(s *messages.Setting) bool { return s.Name == "name" }); at >= 0 {
+		return said, messages.Errorf(messages.Invalid, "read settings of", function, "name=%s: only the tasks of an app can choose their socket's name", f.Settings[at].Value).
+			WithHint("remove the setting, or deploy with --app")
 	}
-	if said.socket.Cron != "" || said.socket.Interval > 0 {
-		said.socket.Scheduled = true
-		said.paths = append(said.paths, "socket.scheduled")
-	}
-	return said, nil
+	said.socket, said.paths, err = setting.Declared(f)
+	return said, err
 }
 
 // settle returns the socket fields to update, which are those that still match the previous code. A
@@ -134,11 +102,6 @@ func (s *spawning) checkSettings(ctx context.Context, function string, said *mes
 	const op = "read settings of"
 	if said.Cron != "" && said.Interval > 0 {
 		return messages.Errorf(messages.Invalid, op, function, "cron and interval cannot be used together").WithHint("remove one of them")
-	}
-	for _, limit := range []string{said.Ratelimit, said.KeyRate} {
-		if _, err := rate.Parse(limit); err != nil && limit != "0" {
-			return messages.Errorf(messages.Invalid, op, function, "%v", err).WithHint(`use N/s, N/m or N/h, such as rate="100/s"`)
-		}
 	}
 	if said.Cron == "" && said.Timezone == "" {
 		return nil

@@ -2,55 +2,22 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/messages/amount"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // zoneValue is a time zone name in any letter case.
 type zoneValue struct{ textValue }
 
-func (v *zoneValue) Set(s string) error {
-	s = strings.TrimSpace(s)
-	for _, name := range []string{s, strings.ToUpper(s), zoneName(s)} {
-		// The network validates zones that this machine does not know.
-		if _, err := time.LoadLocation(name); err == nil && !strings.EqualFold(name, "local") {
-			s = name
-			break
-		}
-	}
-	return v.textValue.Set(s)
-}
-
-var (
-	zoneWord  = regexp.MustCompile(`\pL+`)
-	smallWord = regexp.MustCompile(`^(of|es|au)$`) // Isle_of_Man, Dar_es_Salaam, Port-au-Prince
-)
-
-// zoneName capitalizes a zone name, so that america/new_york becomes America/New_York.
-func zoneName(s string) string {
-	return zoneWord.ReplaceAllStringFunc(strings.ToLower(s), func(word string) string {
-		if smallWord.MatchString(word) {
-			return word
-		}
-		return strings.ToUpper(word[:1]) + word[1:]
-	})
-}
+func (v *zoneValue) Set(s string) error { return v.textValue.Set(setting.Zone(s)) }
 
 // cronValue is a cron expression that may spell out day and month names.
 type cronValue struct{ textValue }
 
-var cronName = regexp.MustCompile(`(?i)\b(?:(mon|tue|wed|thu|fri|sat|sun)(?:day|s|sday|nesday|r|rs|rsday|urday)?|(jan|feb|mar|apr|jun|jul|aug|sep|oct|nov|dec)(?:uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?)\b`)
-
-func (v *cronValue) Set(s string) error {
-	s = strings.TrimSpace(s)
-	if strings.HasPrefix(s, "@") {
-		return v.textValue.Set(strings.ToLower(s))
-	}
-	return v.textValue.Set(cronName.ReplaceAllStringFunc(s, func(name string) string { return name[:3] }))
-}
+func (v *cronValue) Set(s string) error { return v.textValue.Set(setting.Cron(s)) }
 
 // sinceValue is a time, given as a timestamp, a date, today, yesterday or a duration before now.
 type sinceValue struct {

@@ -45,7 +45,7 @@ var updateExamples = map[messages.Kind]string{
 	messages.Kind_KIND_PLUG:      "flowcli update plug -n plug1 --argument two",
 	messages.Kind_KIND_TASK:      "flowcli update task -n proc1.do_this -c fixed.py",
 	messages.Kind_KIND_SINK:      "flowcli update sink people -s 'billing.*,mail.send'",
-	messages.Kind_KIND_SOCKET:    "flowcli update socket -n pyfi.processors.sample.do_this --timelimit 30s --retries 3",
+	messages.Kind_KIND_SOCKET:    "flowcli update socket -n pyfi.processors.sample.do_this --time-limit 30s --retries 3",
 }
 
 func newUpdateObject(c *cli, t thing) *cobra.Command {
@@ -103,11 +103,6 @@ func (c *cli) updateRequest(cmd *cobra.Command, args []string, t thing, fields [
 	name, err := named(cmd, args)
 	if err != nil {
 		return nil, err
-	}
-	if t.kind == messages.Kind_KIND_PROCESSOR {
-		if err := settleSlots(cmd); err != nil {
-			return nil, err
-		}
 	}
 	object := &messages.Object{Kind: t.kind}
 	paths, err := fill(cmd, fields, object)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/messages/amount"
+	"github.com/elasticcode/flow/messages/setting"
 	"github.com/elasticcode/flow/messages/textfile"
 )
 
@@ -114,17 +114,10 @@ func (v *booleanValue) String() string {
 	return strconv.FormatBool(v.on)
 }
 func (v *booleanValue) Type() string { return "bool" }
-func (v *booleanValue) Set(s string) error {
-	switch strings.ToLower(s) {
-	case "true", "yes", "on", "1":
-		v.on = true
-	case "false", "no", "off", "0":
-		v.on = false
-	default:
-		return fmt.Errorf("value must be true or false")
-	}
-	v.given = true
-	return nil
+func (v *booleanValue) Set(s string) (err error) {
+	v.on, err = setting.Boolean(s)
+	v.given = err == nil
+	return err
 }
 func (v *booleanValue) held(protoreflect.Kind) protoreflect.Value {
 	return protoreflect.ValueOfBool(v.on)
@@ -196,14 +189,9 @@ type choiceValue struct {
 
 func (v *choiceValue) String() string { return v.chosen }
 func (v *choiceValue) Type() string   { return strings.Join(v.choices, "|") }
-func (v *choiceValue) Set(s string) error {
-	for _, c := range v.choices {
-		if strings.EqualFold(c, s) {
-			v.chosen = c
-			return nil
-		}
-	}
-	return fmt.Errorf("value must be one of %s", strings.Join(slices.Sorted(slices.Values(v.choices)), ", "))
+func (v *choiceValue) Set(s string) (err error) {
+	v.chosen, err = setting.Choice(s, v.choices)
+	return err
 }
 
 func (v *choiceValue) held(protoreflect.Kind) protoreflect.Value {
@@ -219,12 +207,7 @@ type wordsValue struct{ words []string }
 func (v *wordsValue) String() string { return strings.Join(v.words, ",") }
 func (v *wordsValue) Type() string   { return "words" }
 func (v *wordsValue) Set(s string) error {
-	v.words = nil
-	for word := range strings.SplitSeq(s, ",") {
-		if word = strings.TrimSpace(word); word != "" {
-			v.words = append(v.words, word)
-		}
-	}
+	v.words = setting.List(s)
 	return nil
 }
 

@@ -96,7 +96,7 @@ func TestHelpStaysLongAndHostnameShort(t *testing.T) {
 			t.Errorf("%s: %+v", line, r)
 		}
 	}
-	if r := s.run("add", "processor", "--help"); !strings.Contains(r.out, "-h, --hostname TEXT") || !strings.Contains(r.out, "-cs, --cpus NUMBER") {
+	if r := s.run("add", "processor", "--help"); !strings.Contains(r.out, "-h, --hostname TEXT") || !strings.Contains(r.out, "-br, --branch TEXT") {
 		t.Errorf("%s", r.out)
 	}
 	if r := s.run("help", "nothing"); r.code != 2 {

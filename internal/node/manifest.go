@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/calendar"
 	"github.com/elasticcode/flow/internal/source/annotation"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // maxWarnings and maxWarning limit the warnings of a manifest, which the processor stores.
@@ -27,6 +28,9 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 		return nil, fmt.Errorf("the app has an invalid setting: %w", err)
 	}
 	m := &messages.Manifest{Functions: reported.Functions, Sockets: reported.Sockets}
+	if err := setting.Resolve(m); err != nil {
+		return nil, err
+	}
 	if err := checkManifest(m); err != nil {
 		return nil, err
 	}

@@ -2,24 +2,19 @@ package source
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/bmatcuk/doublestar/v4"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/amount"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // A Node.js app is a set of files. Its tasks are marked in comments, which a worker cannot see. So
@@ -100,7 +95,7 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 			}
 			socket, err := appSocket(f)
 			if err != nil {
-				return messages.Errorf(messages.Invalid, "read settings of", f.Name, "%v", err)
+				return err
 			}
 			f.Source, f.Settings = "", nil
 			manifest.Functions, manifest.Sockets = append(manifest.Functions, f), append(manifest.Sockets, socket)
@@ -111,67 +106,18 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 	return err
 }
 
-// appSettings are the fields of a socket, by the name of their setting in a @task tag.
-var appSettings = map[string]string{
-	"retries": "retries", "retry_delay": "retrydelay", "no_retry": "no_retry", "timelimit": "timelimit", "rate": "ratelimit", "ordered": "ordered",
-	"cron": "cron", "timezone": "timezone", "interval": "interval", "missed": "missed", "overlap": "overlap", "description": "description",
-	"per": "per", "concurrency": "key_concurrency", "key_rate": "key_rate", "max_waiting": "max_waiting", "busy": "busy",
-	"debounce": "debounce", "max_wait": "max_wait", "cache": "cache",
-}
-
 // appSocket returns the socket that a function's settings declare.
 func appSocket(f *messages.Function) (*messages.AppSocket, error) {
-	declared := &messages.AppSocket{Name: f.Name, Socket: &messages.Socket{}}
-	fields := map[string]any{"function": f.Name}
-	for _, s := range f.Settings {
-		field, known := appSettings[s.Name]
-		if s.Name == "name" {
-			declared.Name = s.Value
-			continue
-		}
-		if !known {
-			return nil, fmt.Errorf("unknown setting %s; valid settings are: name, %s", s.Name, strings.Join(slices.Sorted(maps.Keys(appSettings)), ", "))
-		}
-		var err error
-		if fields[field], err = settingValue(s); err != nil {
-			return nil, fmt.Errorf("%s=%s: %w", s.Name, s.Value, err)
-		}
-		if s.Name == "cron" || s.Name == "interval" {
-			fields["scheduled"] = true
-		}
-	}
-	text, err := json.Marshal(fields)
+	socket, _, err := setting.Declared(f)
 	if err != nil {
 		return nil, err
 	}
-	return declared, protojson.Unmarshal(text, declared.Socket)
-}
-
-// settingValue converts a setting to the JSON value of its field.
-func settingValue(s *messages.Setting) (any, error) {
-	switch s.Name {
-	case "retries", "concurrency", "max_waiting":
-		n, err := strconv.ParseInt(s.Value, 10, 32)
-		if err != nil {
-			return nil, errors.New("the value must be a whole number")
+	socket.Function = f.Name
+	declared := &messages.AppSocket{Name: f.Name, Socket: socket}
+	for _, s := range f.Settings {
+		if s.Name == "name" {
+			declared.Name = s.Value
 		}
-		return n, nil
-	case "ordered":
-		if s.Value != "true" && s.Value != "false" {
-			return nil, errors.New("the value must be true or false")
-		}
-		return s.Value == "true", nil
-	case "no_retry":
-		return strings.Split(s.Value, ","), nil
-	case "retry_delay", "timelimit", "debounce", "max_wait", "cache":
-		d, err := amount.Duration(s.Value, time.Second)
-		return d.Milliseconds(), err
-	case "interval":
-		d, err := amount.Duration(s.Value, time.Second)
-		if err == nil && (d < time.Second || d%time.Second != 0) {
-			err = errors.New("the value must be a whole number of seconds")
-		}
-		return int64(d / time.Second), err
 	}
-	return s.Value, nil
+	return declared, nil
 }

@@ -40,7 +40,7 @@ func TestAppSettingsBecomeASocket(t *testing.T) {
 	if err != nil || !proto.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
-	for words, want := range map[string]string{"retires=1": "unknown setting retires", "retries=x": "retries=x: the value must be a whole number", "interval=0.5": "whole number of seconds"} {
+	for words, want := range map[string]string{"retires=1": "retires=1: unknown setting", "retries=x": "retries=x: value must be an integer", "interval=0.5": "whole number of seconds"} {
 		if _, err := socketOf(words); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", words, err, want)
 		}

@@ -141,7 +141,7 @@ func stripComments(text string) string {
 var (
 	published = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*\s*(\[[\w.,\s-]*\])?\s*(\(?\s*(===|[=~!<>]=|[<>])[\w.*+!<>=~,()\s-]*)?(;.*)?$`)
 	fetched   = regexp.MustCompile(`^([A-Za-z0-9][\w.-]*\s*(\[[\w.,\s-]*\])?\s*@\s*)?(git\+)?(https?|ssh)://[^\s$]+(\s*;.*)?$`)
-	setting   = regexp.MustCompile(`^(--pre|--prefer-binary|--no-index|--require-hashes|--(only|no)-binary[=\s]\S+|--trusted-host[=\s]\S+|(-i|--index-url|--extra-index-url|-f|--find-links)[=\s]\s*https?://[^\s$]+)$`)
+	pipOption = regexp.MustCompile(`^(--pre|--prefer-binary|--no-index|--require-hashes|--(only|no)-binary[=\s]\S+|--trusted-host[=\s]\S+|(-i|--index-url|--extra-index-url|-f|--find-links)[=\s]\s*https?://[^\s$]+)$`)
 
 	hashes  = regexp.MustCompile(`\s+--hash[=\s]\S+`)
 	remark  = regexp.MustCompile(`\s#.*$`)
@@ -154,7 +154,7 @@ func standAlone(text string) bool {
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		line = strings.TrimSpace(remark.ReplaceAllString(hashes.ReplaceAllString(line, ""), ""))
 		byName := published.MatchString(line) && !archive.MatchString(line)
-		if line != "" && !byName && !fetched.MatchString(line) && !setting.MatchString(line) {
+		if line != "" && !byName && !fetched.MatchString(line) && !pipOption.MatchString(line) {
 			return false
 		}
 	}

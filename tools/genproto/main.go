@@ -3,6 +3,8 @@
 // are built from the versions that tools/go.mod names. It writes itself the list of
 // the log's commands, from the options of commands.proto, the codec of the messages that
 // every call passes through, and the reference of the API's methods, from the comments.
+// From the settings in model.proto, it writes their tables for Go, Python and the console, and
+// their reference.
 //
 // With -check it writes nothing and fails if the committed code is not current.
 package main
@@ -57,6 +59,15 @@ func run(root string, check bool) error {
 	}
 	if err := put(filepath.Join(root, referenceFile), reference(files), check); err != nil {
 		return err
+	}
+	settings, err := settingFiles(files)
+	if err != nil {
+		return err
+	}
+	for name, content := range settings {
+		if err := put(filepath.Join(root, name), content, check); err != nil {
+			return err
+		}
 	}
 	request := request(files)
 	code, err := codec(request)

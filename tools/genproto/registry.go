@@ -130,8 +130,8 @@ func partsOfOthers(files []protoreflect.FileDescriptor) map[protoreflect.FullNam
 	return parts
 }
 
-// option finds a message's option by its extension name.
-func option(m protoreflect.MessageDescriptor, name protoreflect.FullName) (found protoreflect.Value, ok bool) {
+// option finds an option of a message or a field by its extension name.
+func option(m protoreflect.Descriptor, name protoreflect.FullName) (found protoreflect.Value, ok bool) {
 	m.Options().ProtoReflect().Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		if field.FullName() == name {
 			found, ok = value, true

@@ -251,6 +251,9 @@ func (o *Object) say(s section, key, value *yaml.Node) error {
 	if text == w.none && w.none != "" {
 		text = ""
 	}
+	if earlier, repeated := o.Values[w.name]; repeated && earlier != text {
+		return refuse(key, "%s conflicts with another spelling of %s, which has a different value", key.Value, w.name).WithHint("remove one of them")
+	}
 	o.Values[w.name] = text
 	return nil
 }

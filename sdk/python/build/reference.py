@@ -22,7 +22,7 @@ INTRODUCTION = """\
 
 This page lists the public API of the package `elasticcode`. The [Python guide](../guides/python.md)
 shows how to install and use it. [Python functions](functions.md) describes how workers run your
-code, and lists the settings of `@task`.
+code, and [Settings](settings.md) lists the keywords of the decorators.
 
 The page uses these [terms](../concepts.md):
 

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
+from . import _settings
+from ._settings_table import ACTOR
 from .errors import Refused
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
 
-    from typing_extensions import Concatenate, ParamSpec
+    from typing_extensions import Concatenate, ParamSpec, Unpack
 
+    from ._settings_table import ActorSettings
     from .socket import Socket
 
     P = ParamSpec("P")
@@ -20,23 +22,11 @@ if TYPE_CHECKING:
 A = TypeVar("A")
 F = TypeVar("F", bound=Callable[..., Any])
 
-_SETTINGS = ("expire", "retries", "retry_delay", "no_retry", "timelimit", "rate", "description")
-
 
 @overload
 def actor(cls: type[A], /) -> type[A]: ...
 @overload
-def actor(
-    *,
-    name: str | None = None,
-    expire: float | str | None = None,
-    retries: int | None = None,
-    retry_delay: float | str | None = None,
-    no_retry: Sequence[str | type[BaseException]] = (),
-    timelimit: float | str | None = None,
-    rate: str | None = None,
-    description: str | None = None,
-) -> Callable[[type[A]], type[A]]: ...
+def actor(*, name: str | None = None, **settings: Unpack[ActorSettings]) -> Callable[[type[A]], type[A]]: ...
 def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> Any:
     """A decorator that makes a class an actor. Each public method becomes a socket, and the public attributes are the
     state.
@@ -48,8 +38,7 @@ def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> An
     which the state is stored, and defaults to the class's name. Set it to the old name when you rename a class. The
     other settings are those of `@task`, and apply to every method.
     """
-    if unknown := settings.keys() - _SETTINGS:
-        raise TypeError(f"@actor has no setting {min(unknown)}; valid settings: name, {', '.join(_SETTINGS)}")
+    _settings.check("actor", settings, ACTOR, ("name",))
 
     def mark(cls: Any) -> Any:
         if not isinstance(cls, type):

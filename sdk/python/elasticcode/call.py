@@ -16,11 +16,12 @@ from __future__ import annotations
 import functools
 import os
 import sys
-from collections.abc import Sequence
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
+from . import _settings
 from ._durable import _scope
+from ._settings_table import TASK
 from ._values import _time
 from .errors import Refused
 
@@ -30,10 +31,11 @@ if TYPE_CHECKING:
     from pathlib import Path
     from uuid import UUID
 
-    from typing_extensions import ParamSpec
+    from typing_extensions import ParamSpec, Unpack
 
     from ._durable._replay import Execution
     from ._durable._transaction import Transaction
+    from ._settings_table import TaskSettings
     from .result import Result
     from .socket import Socket
     from .tree import Tree
@@ -67,8 +69,6 @@ if TYPE_CHECKING:
         def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...
 
 
-_KEY_SETTINGS = ("per", "concurrency", "key_rate", "max_waiting", "busy", "debounce", "max_wait", "cache")
-_SETTINGS = ("retries", "retry_delay", "no_retry", "timelimit", "rate", "ordered", *_KEY_SETTINGS, "cron", "timezone", "interval", "missed", "overlap", "description")
 # The methods of a task, and the methods of Socket that they call.
 _METHODS = {"enqueue": "enqueue", "delay": "enqueue", "aenqueue": "aenqueue", "submit": "submit", "options": "options", "step": "step", "map": "map"}
 
@@ -93,34 +93,10 @@ def task(function: Callable[P, Tree[R]], /, **settings: Any) -> Task[P, Tree[R],
 @overload
 def task(function: Callable[P, R], /, **settings: Any) -> Task[P, R, R]: ...
 @overload
-def task(
-    *,
-    name: str | None = None,
-    retries: int | None = None,
-    retry_delay: float | str | None = None,
-    no_retry: Sequence[str | type[BaseException]] = (),
-    timelimit: float | str | None = None,
-    rate: str | None = None,
-    ordered: bool | None = None,
-    per: str | None = None,
-    concurrency: int | None = None,
-    key_rate: str | None = None,
-    max_waiting: int | None = None,
-    busy: str | None = None,
-    debounce: float | str | None = None,
-    max_wait: float | str | None = None,
-    cache: float | str | None = None,
-    cron: str | None = None,
-    timezone: str | None = None,
-    interval: float | str | None = None,
-    missed: str | None = None,
-    overlap: str | None = None,
-    description: str | None = None,
-    convert: bool = False,
-    binary: bool = False,
-) -> _Decorator: ...
+def task(*, name: str | None = None, convert: bool = False, binary: bool = False, **settings: Unpack[TaskSettings]) -> _Decorator: ...
 def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, **settings: Any) -> Any:
-    """A decorator that configures a function's socket.
+    """A decorator that configures a function's socket. It accepts the settings that the settings reference marks with
+    `@task`, such as `retries`, `time_limit`, `rate_limit` and `cron`.
 
     `flowcli spawn` reads the settings from the source code, so they must be literals. If you deploy with `--app` or
     `--django`, Flow imports the code instead. The settings can then be expressions, and you can choose the socket's
@@ -137,8 +113,7 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
 
     With `binary=True`, the numpy arrays and pandas tables in the result are sent as if each was passed to `blob()`.
     """
-    if unknown := settings.keys() - {"name", *_SETTINGS}:
-        raise TypeError(f"@task has no setting {min(unknown)}; valid settings: binary, convert, name, {', '.join(_SETTINGS)}")
+    _settings.check("task", settings, TASK, ("binary", "convert", "name"))
 
     def mark(function: Any) -> Any:
         if convert:

@@ -5,30 +5,8 @@ import { plugLabel, plugTypes } from "../flow/plug-types";
 import { find, put, type Change, type Draft, type Item, type Value } from "./draft";
 import type { Picked } from "./canvas";
 import type { Reader } from "./reader";
+import { processorFields, socketFields, type Field } from "./settings";
 import { itemOf, type DrawnPlug, type DrawnSocket, type Exported, type NewPlug } from "./overlay";
-
-interface Field {
-  key: string;
-  label: string;
-  hint?: string;
-  form?: "switch" | "number" | "text";
-}
-
-/** The most common socket settings. The others can be edited as YAML. */
-const socketFields: Field[] = [
-  { key: "retries", label: "Retries", hint: "same as the processor", form: "number" },
-  { key: "time_limit", label: "Time limit", hint: "30s" },
-  { key: "rate_limit", label: "Rate limit", hint: "100/m" },
-  { key: "cron", label: "Schedule", hint: "30 6 * * 1-5" },
-  { key: "timezone", label: "Time zone", hint: "UTC" },
-  { key: "ordered", label: "One call at a time, in order", form: "switch" },
-  { key: "description", label: "Description", form: "text" },
-];
-const processorFields: Field[] = [
-  { key: "branch", label: "Branch", hint: "default branch" },
-  { key: "concurrency", label: "CPU slots", hint: "1, or auto", form: "number" },
-  { key: "retries", label: "Retries", hint: "0", form: "number" },
-];
 
 interface Props {
   picked: NonNullable<Picked>;
@@ -92,7 +70,7 @@ function Socket({ picked, pick, draft, reader, sockets, plugs, edit, addPlug, re
             </li>
           ))}
       </ul>
-      {item && <Fields fields={[{ key: "queue", label: "Queue", hint: socket.processor ?? "" }, ...socketFields]} item={item} set={set("sockets", item, change)} />}
+      {item && <Fields fields={socketFields.map((field) => (field.key === "queue" ? { ...field, hint: socket.processor ?? "" } : field))} item={item} set={set("sockets", item, change)} />}
       {processor?.item && (
         <>
           <h3>

@@ -11,7 +11,7 @@ import sys
 from contextlib import ExitStack
 
 from . import hooks as call_hooks
-from .bundled._values._time import milliseconds, seconds
+from .bundled._settings import as_text
 from .functions import Function
 
 TYPE_CHECKING = False
@@ -20,8 +20,6 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Iterable
 
 MAX_DOC = 1000  # characters of a docstring in the manifest
-FIELDS = {"retry_delay": "retrydelay", "rate": "ratelimit", "concurrency": "key_concurrency"}  # where @task and Socket differ
-DURATIONS = ("retry_delay", "timelimit", "debounce", "max_wait", "cache")
 
 
 class App:
@@ -43,8 +41,11 @@ class App:
         log_info()
         importlib.import_module(".app_" + hello["app"], __package__).load(self)
 
-    def add(self, name: str, function: Callable, *, described: Callable | None = None, hooks: bool = True, kind: str = "") -> None:
-        """Serves a function. The parameters and docstring in the manifest are those of described. kind is a FunctionKind."""
+    def add(self, name: str, function: Callable, *, described: Callable | None = None, hooks: bool = True, kind: str = "", settings: dict[str, Any] | None = None) -> None:
+        """Serves a function. The parameters and docstring in the manifest are those of described. kind is a FunctionKind.
+
+        The node parses the settings, and applies them to the sockets that call the function.
+        """
         if name in self.added:
             raise ValueError("two tasks are named %s" % name)
         self.added[name] = function, hooks
@@ -54,6 +55,8 @@ class App:
             entry["kind"] = kind or "FUNCTION_GENERATOR"
         if isinstance(webhook := getattr(function, "__webhook__", None), dict):
             entry["webhook"] = webhook
+        if settings:
+            entry["settings"] = as_text(name, settings)
         self.declared["functions"].append(entry)
 
     def socket(self, name: str, function: str, **fields: Any) -> None:
@@ -78,8 +81,8 @@ class App:
                     settings = dict(value.__task__)
                     name = settings.pop("name", None) or "%s.%s" % (value.__module__, value.__qualname__)
                     if self.added.get(name, (None,))[0] is not value:
-                        self.add(name, value)
-                        self.socket(name, name, **socket_fields(name, settings))
+                        self.add(name, value, settings=settings)
+                        self.socket(name, name)
 
     def start(self, wait: Callable[[Any], Any]) -> None:
         """Runs the on_start hooks. wait runs a coroutine in the worker's event loop."""
@@ -121,34 +124,3 @@ def parameters(function: Callable) -> list[dict[str, Any]]:
 
 def annotation(hint: Any) -> str:
     return hint if isinstance(hint, str) else inspect.formatannotation(hint)
-
-
-def socket_fields(name: str, settings: dict[str, Any]) -> dict[str, Any]:
-    """Converts the settings of @task to the fields of a socket."""
-    fields = {}
-    for setting, value in settings.items():
-        if value is None:
-            continue
-        try:
-            if setting in DURATIONS:
-                value = milliseconds(value, setting)
-            elif setting == "interval":
-                value = seconds(value)
-                if value < 1 or value % 1:
-                    raise ValueError("interval must be a whole number of seconds")
-            elif setting == "no_retry":
-                value = [type_name(kind) for kind in ([value] if isinstance(value, (str, type)) else value)]
-        except (TypeError, ValueError) as error:
-            raise ValueError("task %s has an invalid %s: %s" % (name, setting, error)) from None
-        fields[FIELDS.get(setting, setting)] = value
-    if fields.get("retries") == 0:  # a computed value can switch retries off, and a socket rejects an unused delay
-        fields.pop("retrydelay", None)
-    if "cron" in fields or "interval" in fields:
-        fields["scheduled"] = True
-    return fields
-
-
-def type_name(kind: Any) -> str:
-    if isinstance(kind, str):
-        return kind
-    return kind.__qualname__ if kind.__module__ == "builtins" else "%s.%s" % (kind.__module__, kind.__qualname__)

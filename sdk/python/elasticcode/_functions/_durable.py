@@ -4,41 +4,23 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Callable, cast, overload
 
+from .. import _settings
+from .._settings_table import DURABLE, TASK
 from ..call import execution, task
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
 
-    from ..call import P, R, Task, _Decorator
+    from typing_extensions import Unpack
 
-_RETRY_SETTINGS = ("retries", "retry_delay", "no_retry")
+    from .._settings_table import DurableSettings
+    from ..call import P, R, Task, _Decorator
 
 
 @overload
 def durable(function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
 @overload
-def durable(
-    *,
-    timelimit: float | str | None = None,
-    rate: str | None = None,
-    ordered: bool | None = None,
-    per: str | None = None,
-    concurrency: int | None = None,
-    key_rate: str | None = None,
-    max_waiting: int | None = None,
-    busy: str | None = None,
-    debounce: float | str | None = None,
-    max_wait: float | str | None = None,
-    cache: float | str | None = None,
-    cron: str | None = None,
-    timezone: str | None = None,
-    interval: float | str | None = None,
-    missed: str | None = None,
-    overlap: str | None = None,
-    description: str | None = None,
-    convert: bool = False,
-    binary: bool = False,
-) -> _Decorator: ...
+def durable(*, name: str | None = None, convert: bool = False, binary: bool = False, **settings: Unpack[DurableSettings]) -> _Decorator: ...
 def durable(function: Any = None, /, **settings: Any) -> Any:
     """A decorator for an `async` function or method that survives crashes, and holds no worker while it waits.
 
@@ -48,15 +30,13 @@ def durable(function: Any = None, /, **settings: Any) -> Any:
     The body must therefore be deterministic. It can await `submit()`, `sleep()` and `event()`, and must leave all I/O
     to the calls that it submits. It must get the time and random values from `this_call()`.
 
-    The settings are those of `@task`, except for the retry settings. `timelimit` applies to each turn, which is the
+    The settings are those of `@task`, except for the retry settings. `time_limit` applies to each turn, which is the
     execution from one wait to the next.
     """
-    if retrying := settings.keys() & _RETRY_SETTINGS:
+    if retrying := settings.keys() & (TASK.keys() - DURABLE.keys()):
         raise TypeError(f"@durable has no setting {min(retrying)}; configure retries on the @task functions that this function calls")
-    try:
-        configure = task(**settings)
-    except TypeError as error:
-        raise TypeError(str(error).replace("@task", "@durable").replace(" retries, retry_delay, no_retry,", "")) from None
+    _settings.check("durable", settings, DURABLE, ("binary", "convert", "name"))
+    configure = task(**settings)
 
     def mark(function: Any) -> Any:
         if not callable(function) or isinstance(function, type):

@@ -1,0 +1,95 @@
+package setting
+
+import (
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+const reading = "read settings of"
+
+// notOfSocket lists the arguments of decorators that do not set a field of the socket.
+var notOfSocket = []string{"binary", "convert", "name"}
+
+// Declared parses the settings in a function's decorators or tags. It returns a socket that has only
+// those settings, and the paths of their fields. A schedule in the code is always enabled.
+func Declared(f *messages.Function) (*messages.Socket, []string, error) {
+	socket, paths := &messages.Socket{}, []string{}
+	earlier := map[string]*messages.Setting{} // by field
+	for _, written := range f.GetSettings() {
+		if slices.Contains(notOfSocket, written.Name) {
+			continue
+		}
+		s, value, err := read(f.Name, written)
+		if err != nil {
+			return nil, nil, err
+		}
+		// A method's settings follow those of its class, and override them.
+		if first := earlier[s.Field]; first == nil {
+			paths = append(paths, s.Field)
+		} else if first.Name != written.Name && !f.Kind.Method() && !value.Equal(socket.ProtoReflect().Get(s.socketField())) {
+			return nil, nil, refuse(f.Name, written, "conflicts with "+first.Name+"="+first.Value).
+				WithHint("both are spellings of the setting %s, so remove one of them", s.Name)
+		}
+		earlier[s.Field] = written
+		socket.ProtoReflect().Set(s.socketField(), value)
+	}
+	if socket.Cron != "" || socket.Interval > 0 {
+		socket.Scheduled, paths = true, append(paths, "socket.scheduled")
+	}
+	return socket, paths, nil
+}
+
+// read finds a setting by any of its spellings, and parses its value.
+func read(function string, written *messages.Setting) (s Setting, value protoreflect.Value, err error) {
+	at := slices.IndexFunc(Socket, func(s Setting) bool { return s.InCode && slices.Contains(s.Spellings(), written.Name) })
+	switch {
+	case at < 0:
+		return s, value, refuse(function, written, "unknown setting").WithHint("valid settings are: %s", strings.Join(namesInCode(), ", "))
+	case written.Unread:
+		return s, value, refuse(function, written, "the value must be a literal, because spawn reads the module without running it").
+			WithHint(`for example: retries=3, retry_delay="5m", no_retry=[ValueError]`)
+	}
+	if value, err = Socket[at].parse(written.Value); err != nil {
+		return s, value, refuse(function, written, err.Error())
+	}
+	return Socket[at], value, nil
+}
+
+func refuse(function string, written *messages.Setting, reason string) *messages.Error {
+	return messages.Errorf(messages.Invalid, reading, function, "%s=%s: %s", written.Name, written.Value, reason)
+}
+
+func namesInCode() []string {
+	names := slices.Clone(notOfSocket)
+	for _, s := range Socket {
+		if s.InCode {
+			names = append(names, s.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Resolve moves the settings of a manifest's functions, which workers report as text, into the
+// sockets that call those functions.
+func Resolve(m *messages.Manifest) error {
+	declared := map[string]*messages.Socket{}
+	for _, f := range m.Functions {
+		socket, _, err := Declared(f)
+		if err != nil {
+			return err
+		}
+		declared[f.Name], f.Settings = socket, nil
+	}
+	for _, s := range m.Sockets {
+		if socket := declared[s.Socket.GetFunction()]; socket != nil && s.Socket != nil {
+			proto.Merge(s.Socket, socket)
+		}
+	}
+	return nil
+}
