@@ -84,15 +84,16 @@ func (l ledgerTasks) Publish(_ context.Context, r *connect.Request[messages.Publ
 
 // Send records the keys of all items as one, which is empty if an item has none.
 func (l ledgerTasks) Send(_ context.Context, r *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
-	keys := ""
+	keys, response := "", new(messages.SendResponse)
 	for _, item := range r.Msg.Items {
+		response.Results = append(response.Results, &messages.SendResult{Id: "call"})
 		key := item.GetRun().GetId() + item.GetBatch().GetId()
 		if key == "" {
 			return record(l.ledger, "", &messages.SendResponse{})
 		}
 		keys += key
 	}
-	return record(l.ledger, keys, &messages.SendResponse{})
+	return record(l.ledger, keys, response)
 }
 
 // RedriveDead is idempotent by the letters' ids. It accepts the first letter and rejects the second.

@@ -40,8 +40,9 @@ type Answer struct {
 // and Receive may be used by two goroutines at once; whoever sends more than
 // MaxUnanswered requests must receive meanwhile.
 //
-// Behind a proxy that does not forward streams, each call is a request of its own. At most 100
-// are in flight, and they can be accepted in any order.
+// Calls from SendOnly to one socket, or to the methods of one actor, are stored in order. Calls from
+// Send are concurrent, like calls to Client.Call from many goroutines. Behind a proxy that does not
+// forward streams, each of those is a separate request, and at most 100 are in flight.
 type Stream struct {
 	client *Client
 	ctx    context.Context
@@ -52,7 +53,10 @@ type Stream struct {
 	answers chan Answer   // as long as places: an answer always has room
 	wake    chan struct{} // there is something to send, or nothing more will come
 
+	wakeOrdered chan struct{} // SendOnly has added a call
+
 	mu      sync.Mutex
+	ordered []*request // the unanswered calls from SendOnly, oldest first
 	pending map[uint64]*request
 	unsent  []uint64 // tags, in the order to be sent
 	tag     uint64
@@ -64,6 +68,7 @@ type Stream struct {
 type request struct {
 	message  *messages.StreamRequest
 	size     int       // bytes
+	queued   time.Time // when SendOnly added it
 	refusals int       // put off by the node in use
 	since    time.Time // when it was first put off
 	after    time.Time // not to be sent again before
@@ -75,7 +80,7 @@ func (c *Client) Stream(ctx context.Context) *Stream {
 	s := &Stream{
 		client: c, ctx: ctx, cancel: cancel, done: make(chan struct{}),
 		places: make(chan struct{}, MaxUnanswered), answers: make(chan Answer, MaxUnanswered), wake: make(chan struct{}, 1),
-		pending: map[uint64]*request{},
+		wakeOrdered: make(chan struct{}, 1), pending: map[uint64]*request{},
 	}
 	go s.run()
 	return s
@@ -112,10 +117,16 @@ func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
 	}
 	s.tag++
 	tag := s.tag
-	s.pending[tag] = &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size}
-	s.unsent = append(s.unsent, tag)
+	r := &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size}
+	s.pending[tag] = r
+	sender := s.wake
+	if noWait {
+		r.queued, s.ordered, sender = time.Now(), append(s.ordered, r), s.wakeOrdered
+	} else {
+		s.unsent = append(s.unsent, tag)
+	}
 	s.mu.Unlock()
-	s.nudge()
+	wake.Up(sender)
 	return tag, nil
 }
 
@@ -167,9 +178,12 @@ func (s *Stream) nudge() {
 // run goes from node to node until all is answered.
 func (s *Stream) run() {
 	defer close(s.done)
+	var ordered sync.WaitGroup
+	defer ordered.Wait()
 	defer s.cancel()
+	ordered.Go(s.sendOrdered)
 	t := s.client.newTries()
-	for {
+	for s.awaitSend() {
 		answered := false
 		n, err := s.client.node(s.ctx)
 		if err == nil {
@@ -202,10 +216,32 @@ func (s *Stream) run() {
 	}
 }
 
+// awaitSend waits until a call from Send is unanswered, because a proxy may close an idle stream.
+// It returns false if the stream has ended.
+func (s *Stream) awaitSend() bool {
+	for !s.finished() {
+		s.mu.Lock()
+		needed := len(s.pending) > len(s.ordered)
+		s.mu.Unlock()
+		if needed {
+			return true
+		}
+		select {
+		case <-s.wake:
+		case <-s.ctx.Done():
+			s.fail(s.ctx.Err())
+			return false
+		}
+	}
+	return false
+}
+
 func (s *Stream) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.err = err
+	if s.err == nil {
+		s.err = err
+	}
 }
 
 // session speaks to one node until all is answered (nil), or the node fails.
@@ -247,8 +283,10 @@ func (s *Stream) restart() {
 	defer s.mu.Unlock()
 	s.unsent = s.unsent[:0]
 	for tag, r := range s.pending {
-		r.refusals, r.after = 0, time.Time{}
-		s.unsent = append(s.unsent, tag)
+		if !r.message.NoWait {
+			r.refusals, r.after = 0, time.Time{}
+			s.unsent = append(s.unsent, tag)
+		}
 	}
 	slices.Sort(s.unsent)
 }
@@ -301,7 +339,7 @@ func (s *Stream) next() (frame *messages.StreamRequest, wait time.Duration, fini
 			break
 		}
 		if m := r.message; frame == nil {
-			frame = &messages.StreamRequest{Tag: m.Tag, Run: m.Run, NoWait: m.NoWait}
+			frame = &messages.StreamRequest{Tag: m.Tag, Run: m.Run}
 		} else {
 			frame.More = append(frame.More, m)
 		}

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
@@ -53,26 +52,12 @@ func (s *Stream) sendSeparately() error {
 
 // sendOne sends one call and delivers its answer. It returns an error if no node can be reached.
 func (s *Stream) sendOne(ctx context.Context, m *messages.StreamRequest) error {
-	call, err := s.client.callOrSubmit(ctx, m)
-	var e *messages.Error
-	if err != nil && (ctx.Err() != nil || !errors.As(err, &e) || errors.Is(e, messages.Unavailable) && e.Op == opReach) {
+	call, err := s.client.Call(ctx, m.Run)
+	if endsStream(ctx, err) {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.deliver(Answer{Tag: m.Tag, Call: call, Err: err})
 	return nil
-}
-
-// callOrSubmit returns what a node would answer to m on a stream.
-func (c *Client) callOrSubmit(ctx context.Context, m *messages.StreamRequest) (*messages.CallInfo, error) {
-	if !m.NoWait {
-		return c.Call(ctx, m.Run)
-	}
-	accepted, err := c.Submit(ctx, m.Run)
-	if err != nil {
-		return nil, err
-	}
-	return &messages.CallInfo{Id: accepted.Id, Name: m.Run.Socket, Socket: m.Run.Socket, State: accepted.State,
-		Duplicate: accepted.Duplicate, Position: accepted.Position}, nil
 }

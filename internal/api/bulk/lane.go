@@ -105,6 +105,9 @@ func (l *lane) resultOf(ctx context.Context, get func() tasks.Outcome) *messages
 		outcome := get()
 		if outcome.Err == nil {
 			result.Id, result.Duplicate = outcome.ID, outcome.Duplicate
+			if l.request.Msg.Details {
+				result.State, result.Position = outcome.State, outcome.Position
+			}
 		}
 		return outcome.Err
 	})

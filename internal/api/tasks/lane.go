@@ -32,10 +32,12 @@ func (l *Lane) Add(item *Item) {
 	l.items, l.size = append(l.items, item), l.size+len(item.parcel.GetCommand())
 }
 
-// Outcome is the result of proposing an item. ID and Duplicate are valid only if Err is nil.
+// Outcome is the result of proposing an item. The other fields are valid only if Err is nil.
 type Outcome struct {
 	ID        string
 	Duplicate bool
+	State     string
+	Position  *messages.Position
 	Err       error
 }
 
@@ -47,7 +49,7 @@ func (t *Service) ProposeLane(ctx context.Context, l *Lane) []Outcome {
 	if len(l.items) < 2 {
 		return nil
 	}
-	replies, err := t.proposeItems(ctx, l.items)
+	replies, position, err := t.proposeItems(ctx, l.items)
 	if err != nil {
 		return slices.Repeat([]Outcome{{Err: l.items[0].annotate(ctx, err)}}, len(l.items))
 	}
@@ -57,22 +59,23 @@ func (t *Service) ProposeLane(ctx context.Context, l *Lane) []Outcome {
 			break
 		}
 		enqueued := reply.GetEnqueued()
-		outcomes = append(outcomes, Outcome{calls.IDText(enqueued.GetId()), enqueued.GetDuplicate(), l.items[i].annotate(ctx, t.checkReply(ctx, reply))})
+		outcomes = append(outcomes, Outcome{ID: calls.IDText(enqueued.GetId()), Duplicate: enqueued.GetDuplicate(),
+			State: calls.StateWord(enqueued.GetState()), Position: position, Err: l.items[i].annotate(ctx, t.checkReply(ctx, reply))})
 	}
 	return outcomes
 }
 
-func (t *Service) proposeItems(ctx context.Context, items []*Item) ([]*messages.Reply, error) {
+func (t *Service) proposeItems(ctx context.Context, items []*Item) ([]*messages.Reply, *messages.Position, error) {
 	if err := t.running.Enter(items[0].op); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer t.running.Leave()
 	command := &messages.EnqueueLane{Items: make([]*messages.Parcel, len(items))}
 	for i, item := range items {
 		command.Items[i] = item.parcel
 	}
-	reply, _, err := t.cluster.Propose(ctx, items[0].group, command)
-	return reply.GetReplies().GetReplies(), rpc.Refusal(reply, err)
+	reply, position, err := t.cluster.Propose(ctx, items[0].group, command)
+	return reply.GetReplies().GetReplies(), position, rpc.Refusal(reply, err)
 }
 
 // SubmitItem sends an item in a command of its own, and returns once it is durable.
@@ -81,8 +84,9 @@ func (t *Service) SubmitItem(ctx context.Context, item *Item) Outcome {
 		return Outcome{Err: err}
 	}
 	defer t.running.Leave()
-	id, duplicate, err := item.submit(ctx)
-	return Outcome{id, duplicate, item.annotate(ctx, err)}
+	outcome := item.submit(ctx)
+	outcome.Err = item.annotate(ctx, outcome.Err)
+	return outcome
 }
 
 // annotate names the item in an error. The context's deadline is the request's timeout, which

@@ -19,7 +19,7 @@ type Item struct {
 	parcel      *messages.Parcel // nil if the item cannot share a command
 
 	// submit sends the item in a command of its own, with its uploads and retries.
-	submit func(context.Context) (id string, duplicate bool, err error)
+	submit func(context.Context) Outcome
 }
 
 // PrepareRun checks a call or a workflow as Submit does.
@@ -36,9 +36,9 @@ func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *message
 		return nil, err
 	}
 	item := &Item{op: opSubmit, subject: "socket " + m.Socket, group: to.Partition}
-	item.submit = func(ctx context.Context) (string, bool, error) {
+	item.submit = func(ctx context.Context) Outcome {
 		response, err := t.submitCall(ctx, m, build)
-		return response.GetId(), response.GetDuplicate(), err
+		return Outcome{ID: response.GetId(), Duplicate: response.GetDuplicate(), State: response.GetState(), Position: response.GetPosition(), Err: err}
 	}
 	if s.large() || s.texts != nil {
 		return item, nil
@@ -57,9 +57,9 @@ func (t *Service) PrepareBatch(ctx context.Context, header http.Header, m *messa
 		return nil, err
 	}
 	item := &Item{op: opBatch, subject: "socket " + m.Socket, group: to.Partition}
-	item.submit = func(ctx context.Context) (string, bool, error) {
+	item.submit = func(ctx context.Context) Outcome {
 		response, err := t.submitBatch(ctx, m, build)
-		return response.GetFirst(), response.GetDuplicate(), err
+		return Outcome{ID: response.GetFirst(), Duplicate: response.GetDuplicate(), Err: err}
 	}
 	if s.large() {
 		return item, nil
@@ -77,9 +77,9 @@ func (t *Service) prepareWorkflow(ctx context.Context, header http.Header, m *me
 	if err != nil {
 		return nil, rpc.Annotate(context.WithoutCancel(ctx), err, item.op, item.subject)
 	}
-	item.submit = func(ctx context.Context) (string, bool, error) {
-		enqueued, _, err := t.propose(ctx, item.group, start)
-		return calls.IDText(start.Call.Id), enqueued.GetDuplicate(), err
+	item.submit = func(ctx context.Context) Outcome {
+		enqueued, position, err := t.propose(ctx, item.group, start)
+		return Outcome{ID: calls.IDText(start.Call.Id), Duplicate: enqueued.GetDuplicate(), State: calls.StateWord(enqueued.GetState()), Position: position, Err: err}
 	}
 	return item, t.pack(item, start)
 }
