@@ -37,7 +37,7 @@ var (
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
-		ClockGap EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
+		BlockParent ClockGap EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
 		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)

@@ -63,6 +63,7 @@ func (s *Service) Result(ctx context.Context, request *connect.Request[messages.
 	if err != nil {
 		return nil, err
 	}
+	s.noteBlocking(ctx, id, rpc.Parent(request.Header()))
 	wait, cancel := rpc.WithTimeout(ctx, limit)
 	defer cancel()
 	info, err := s.result(ctx, wait, op, id, limit)

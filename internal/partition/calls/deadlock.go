@@ -1,12 +1,14 @@
 package calls
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/partition/state/wait"
 	"github.com/elasticcode/flow/messages"
 )
@@ -27,6 +29,25 @@ func EndDeadlocks(ctx *apply.Context, id messages.CallID) {
 			Fail(ctx, k, withdraw(ctx, k, call.Place{Seq: rec.Seq}, false), deadlock(k.Config.Name, rec.MailboxKey))
 		}
 	})
+}
+
+// BlockParent makes a call blocking after it was sent. A call that still waits inside its batch has
+// no record, and waits for no key. It stays unchanged, and its parent asks again later.
+func BlockParent(ctx *apply.Context, c *messages.BlockParent) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(c.Call)
+	place, ok := call.Find(ctx.Tx, id)
+	if !ok || len(c.Parent) == 0 || ctx.Partition.Level < messages.LevelChildren {
+		return ctx.Unchanged(&messages.Reply{}), nil
+	}
+	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, place.Seq)
+	if !ok || rec.Blocking || stateindex.Of(rec.State) != stateindex.Open || !bytes.Equal(rec.Parent, c.Parent) {
+		return ctx.Unchanged(&messages.Reply{}), nil
+	}
+	rec.Blocking = true
+	wait.Block(ctx.Tx, messages.CallIDFrom(c.Parent), id)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	EndDeadlocks(ctx, id)
+	return &messages.Reply{}, nil
 }
 
 func deadlock(socket, key string) *messages.Failure {

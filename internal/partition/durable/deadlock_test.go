@@ -127,3 +127,28 @@ func TestFunctionThatBlocksOnItsOwnKeyIsADeadlock(t *testing.T) {
 		w.Ok(holder)
 	}
 }
+
+func TestWaitForACallThatWasSentEarlierIsADeadlock(t *testing.T) {
+	w := actorWorld(t, messages.LevelChildren)
+	w.suspend(w.Invoke("pay", "ada", "f")[0], waitsFor(sends(submit(1, "far")), 1))
+	child := w.childID("f", 1)
+	block := func(name string, parent messages.CallID) {
+		w.Do(&messages.BlockParent{Call: ID(name).Bytes(), Parent: parent.Bytes()})
+	}
+
+	between := blocking("A", "between", child)
+	between.Blocking = false
+	w.Do(between)
+	e := blocking("add", "ada", ID("between"))
+	e.Arguments, e.Blocking = JSONArgs(`"ada"`), false
+	w.Do(e)
+
+	block("ada", ID("between"))
+	block("between", ID("stranger"))
+	block("missing", child)
+	w.Is("ada", IsQueued) // nothing waits for the call in between
+
+	block("between", child)
+	want(t, "error", w.Is("ada", IsFailed).Error.Type, messages.FailureDeadlock)
+	block("ada", ID("between"))
+}

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 R = TypeVar("R")
 
+_REPORT_WAIT_AFTER = 0.25  # seconds; a report costs a log entry
+
 
 class _Text(str):
     """A string that a REPL or notebook displays as if it were printed."""
@@ -177,26 +179,47 @@ class Result(Generic[R]):
         return error
 
     def _wait(self, timeout: float | None) -> None:
-        until = float("inf") if timeout is None else time.monotonic() + timeout
-        mux, moving = _mux.current(), _notebook.LiveTree.of(self)
-        seen: Mapping[str, Any] = {}
+        moving = _notebook.LiveTree.of(self)
         with _client.lent_cpu(blocks=True):
-            if not self._id:
-                mux.wait_accepted(self._group, self._index, None if timeout is None else max(timeout, 0.001))
-            if self._id and not moving and (group := self._group.locate(self._index)[0]).following and group.mux is mux:
-                _forbid_in_durable()
-                mux.prefetcher.fetch(group, until - time.monotonic())
-            if self._id and self._group.locate(self._index)[0].count > 1:
-                self._wait_in_batch(mux, until)
-            while not self._is_settled():
-                if self._id:
-                    wait = min(moving.pause if moving else _client.POLL_TIMEOUT, _client.POLL_TIMEOUT, max(until - time.monotonic(), 0.001))
-                    seen = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
-                    self._store(seen)
-                    if moving:
-                        moving.draw()
-                if not self._is_settled() and (time.monotonic() >= until or not self._id):
-                    raise Timeout(f"call {self._id or 'that is being sent'} has not completed after {timeout:g} s{self._why(seen)}; this timeout does not cancel the call")
+            if timeout is None and (parent := _mux.owner().partition("/")[0]):
+                self._wait_as_parent(parent)
+                return
+            seen = self._wait_at_most(timeout, moving)
+            if not self._is_settled():
+                raise Timeout(f"call {self._id or 'that is being sent'} has not completed after {timeout:g} s{self._why(seen)}; this timeout does not cancel the call")
+
+    def _wait_as_parent(self, parent: str) -> None:
+        """Waits in a function. If the call is slow, tells the node who is waiting, so that it can detect a deadlock."""
+        pause = _REPORT_WAIT_AFTER
+        while True:
+            self._wait_at_most(pause, None)
+            if self._is_settled():
+                return
+            if self._id:
+                self._store((self._group.network or _client.current()).ask("Tasks/Result", {"id": self._id, "timeout": 1}, 0.001, parent=parent))
+            pause = min(2 * pause, _client.POLL_TIMEOUT)
+
+    def _wait_at_most(self, timeout: float | None, moving: _notebook.LiveTree | None) -> Mapping[str, Any]:
+        """Waits for the outcome, and returns the node's last description of the call."""
+        until = float("inf") if timeout is None else time.monotonic() + timeout
+        mux = _mux.current()
+        seen: Mapping[str, Any] = {}
+        if not self._id:
+            mux.wait_accepted(self._group, self._index, None if timeout is None else max(timeout, 0.001))
+        if self._id and not moving and (group := self._group.locate(self._index)[0]).following and group.mux is mux:
+            _forbid_in_durable()
+            mux.prefetcher.fetch(group, until - time.monotonic())
+        if self._id and self._group.locate(self._index)[0].count > 1:
+            self._wait_in_batch(mux, until)
+        while self._id and not self._is_settled():
+            wait = min(moving.pause if moving else _client.POLL_TIMEOUT, _client.POLL_TIMEOUT, max(until - time.monotonic(), 0.001))
+            seen = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
+            self._store(seen)
+            if moving:
+                moving.draw()
+            if time.monotonic() >= until:
+                break
+        return seen
 
     def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:
         """Waits through the I/O thread, which fetches the outcomes of the whole batch."""

@@ -49,7 +49,7 @@ SPELLINGS = [
     Spelling("Python `at`, with a policy", "options", {**_TAGGED_POLICY, "at": 1}),
     *_with_and_without("TypeScript", "typescript", _TAGGED_POLICY),
     *_with_and_without("Go", "go", _TAGGED_POLICY),
-    Spelling("Go `Stream`", "go stream"),
+    Spelling("Go `Stream.SendOnly`", "go stream"),
     *_with_and_without("API", "api", _TAGGED_POLICY),
     *_with_and_without("Child of an actor", "actor child", _TAGGED_POLICY),
     *_with_and_without("Child of a durable function", "durable child", _TAGGED_POLICY),
@@ -118,7 +118,6 @@ RULES = {
     "order": [
         _gap(_WRAPPER, _WRAPPED),
         _gap({"released"}, "This package can reorder calls to different methods of an actor. Upgrade the package.", {"actor"}),
-        _gap({"go stream"}, "The node stores the requests of a stream concurrently. Use `SubmitBatch` or `Tasks/Send` to keep their order."),
         _skip(_DELAYED, "A delayed call gives up its place."),
         _skip({"plug", "schedule"}, "No sender chooses an order."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
@@ -140,7 +139,6 @@ RULES = {
     "deadlock": [
         _skip({*_REMOTE, "plug", "schedule", "actor child"}, "This check needs a function that sends the call and waits for it."),
         _skip(_ALL, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
-        _gap({"enqueue", "aenqueue", "submit"}, "Flow does not see that a plain function waits with `get()`. Wait with `run()`, or use a durable function."),
         Rule(_PYTHON | _INSIDE),
     ],
     "failure": [_gap(_WRAPPER, _WRAPPED, _except("durable")), Rule(_ALL)],

@@ -177,7 +177,9 @@ def _start(how: str, call: Call) -> Any:
 
 def blocking(how: str, call: Call) -> Any:
     try:
-        return sending.handle(call).run(*call["args"], **call["named"]) if how == "run" else getattr(sending, how)([call])[0].get()
+        if how == "run":
+            return sending.handle(call).run(*call["args"], **call["named"])
+        return getattr(sending, how)([call, call])[1].get()  # buffered calls share a batch
     except FlowError as error:
         return _error_type(error)
 
