@@ -90,7 +90,7 @@ func rules() map[string][]string {
 	r["cluster"] = append(r["cluster"], "internal/discovery")
 	r["client"] = append(r["client"], "internal/discovery")
 	r["internal/worker"] = append(r["internal/worker"], "sdk/python", "sdk/typescript")
-	r["internal/source"] = append(r["internal/source"], "sdk/python", "internal/builtin/catalog")
+	r["internal/source"] = append(r["internal/source"], "sdk/python", "internal/worker/python", "internal/builtin/catalog")
 	// The tests of expr run workflows in a partition, and those of builtin use the node's end of the
 	// worker protocol and the sinks' test servers.
 	r["internal/expr"] = []string{"messages", "internal/partition"}

@@ -229,6 +229,7 @@ func (b *builder) finish(m *prepared) {
 			}
 			if e.environment.Language == messages.Python {
 				e.environment.Functions = withLazyParameters(e.manifest.Functions)
+				e.environment.FixedHashes = e.environment.FixedHashes && slices.ContainsFunc(e.manifest.Functions, isDurable)
 			}
 		}
 		return
@@ -242,6 +243,8 @@ func (b *builder) finish(m *prepared) {
 		e.notAgain = b.system.TellAfter(rebuildPause(e.failed), b.agent, &rebuild{b, e})
 	}
 }
+
+func isDurable(f *messages.Function) bool { return f.Kind.Durable() }
 
 // rebuildPause is how long a build that has failed so many times in a row rests.
 func rebuildPause(failed int) time.Duration {

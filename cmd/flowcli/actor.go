@@ -190,13 +190,12 @@ func (c *cli) actorChanged(class string, info *messages.ActorInfo, what string) 
 	return nil
 }
 
-// actorClasses maps each class, as PROCESSOR.CLASS, to the sockets of its methods.
+// actorClasses maps the name of each class to the sockets of its methods.
 func actorClasses(ctx context.Context, net *client.Client) (map[string][]*messages.Object, error) {
 	classes, nameOf := map[string][]*messages.Object{}, newNames(net).of(ctx)
 	_, err := everyObject(ctx, net, &messages.ListRequest{Kind: messages.Kind_KIND_SOCKET}, maxListed, func(o *messages.Object) {
 		if s := o.GetSocket(); s.GetKind().Method() {
-			class, _ := messages.SplitMethod(s.Function)
-			class = nameOf(messages.Kind_KIND_PROCESSOR, s.Processor) + "." + class
+			class := messages.ClassName(nameOf(messages.Kind_KIND_PROCESSOR, s.Processor), o)
 			classes[class] = append(classes[class], o)
 		}
 	})

@@ -64,9 +64,6 @@ func defaultName(p *messages.Processor) string {
 
 // spawnApp deploys an app. Its workers report the tasks, and the network creates the sockets.
 func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *durationValue, wait bool) error {
-	if s.force {
-		return messages.Errorf(messages.Invalid, "spawn", "", "--force cannot be used with --app, --django or --celery").WithHint("to cancel a socket's pending calls, run: flowcli delete socket NAME --force")
-	}
 	if err := s.settleSource(ctx); err != nil {
 		return err
 	}
@@ -97,6 +94,14 @@ func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *
 			return err
 		}
 	}
+	if err := s.awaitSockets(ctx, timeout, wait); err != nil {
+		return err
+	}
+	return s.print()
+}
+
+// awaitSockets waits until the network has applied the manifest, and lists the sockets by name.
+func (s *spawning) awaitSockets(ctx context.Context, timeout *durationValue, wait bool) error {
 	if wait {
 		bounded, cancel := timeout.bound(ctx)
 		defer cancel()
@@ -104,17 +109,25 @@ func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *
 			return err
 		}
 	}
-	sockets, err := s.socketsThere(ctx)
+	retired := map[string]bool{}
+	_, err := everyObject(ctx, s.net, &messages.ListRequest{Kind: messages.Kind_KIND_TASK, Filter: "processor=" + s.processor.Name}, maxListed, func(o *messages.Object) {
+		retired[o.GetTask().GetFunction()] = o.GetTask().GetRetired()
+	})
 	if err != nil {
 		return err
 	}
+	sockets, err := s.socketsThere(ctx)
 	for _, o := range sockets {
-		if !o.GetSocket().GetDeleting() {
+		switch {
+		case o.GetSocket().GetDeleting():
+		case retired[o.GetSocket().GetFunction()]:
+			s.c.notef("socket %s: its function was removed, but the socket is kept for unfinished durable calls or workflows; delete it later with spawn --prune", o.Name)
+		default:
 			s.sockets = append(s.sockets, o.Name)
 		}
 	}
 	slices.Sort(s.sockets)
-	return s.print()
+	return err
 }
 
 // sendIf adds a field to the update of an existing processor. Unchanged fields need no permission.

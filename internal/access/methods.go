@@ -57,7 +57,9 @@ func class[M interface {
 			return []Need{on(messages.Kind_KIND_SOCKET, m.GetClass(), RunTask)}
 		}
 		processor, _ := messages.SplitClass(m.GetClass())
-		return []Need{on(messages.Kind_KIND_PROCESSOR, processor, right)}
+		need := on(messages.Kind_KIND_PROCESSOR, processor, right)
+		need.Class = m.GetClass()
+		return []Need{need}
 	})
 }
 

@@ -22,6 +22,9 @@ type Need struct {
 	// Repository means that Name is a stored repository, which has the permissions of its processor.
 	Repository bool
 
+	// Class is an actor class. If it exists, its processor replaces Name.
+	Class string
+
 	// Run is the ID of a run that the request adds calls to. The user must be able to see one of
 	// its calls.
 	Run string

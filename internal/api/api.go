@@ -117,7 +117,13 @@ type API struct {
 	guard       *guard.Guard
 	tasks       *tasks.Service
 	blobs       *blobs.Service
+	objects     *objects.Service
 	connections int // Config.Connections
+}
+
+// ReviewManifest checks what a staged manifest removes, and proposes the verdict.
+func (a *API) ReviewManifest(ctx context.Context, review objects.Review) error {
+	return a.objects.ReviewManifest(ctx, review)
 }
 
 // New makes the API of a node.
@@ -219,7 +225,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		Other:         allowOrigins(config.Pages, config.hosts(), paths, guardBrowsers(config, known), known),
 		Taken:         functions.Takes,
 	})
-	return &API{
+	return &API{objects: model,
 		Handler:     onLargeStack(drained(reportProtocol(routed))),
 		guard:       guard,
 		tasks:       tasks,

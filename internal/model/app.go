@@ -106,36 +106,51 @@ func (c *change) reportedApp(o, processor *messages.Object, r *messages.Deployme
 	}
 	pending, current := p.Serving != nil, r.GetManifest().GetRevision() == p.AppRevision()
 	current = current || plant.On(plant.StaleManifestWins) && r.Manifest != nil
-	var refusal *messages.Error
+	refusal := ""
 	if p.ManifestRevision != p.AppRevision() && current && (!pending || d.NextStatus == Ready) {
-		refusal = c.applyManifest(processor, r.Manifest)
+		refusal = c.offerManifest(processor, r.Manifest)
 	}
 	applied := p.ManifestRevision == p.AppRevision()
 	switch {
 	case applied && !pending && o.Status == Running && r.ManifestDigest != "" && r.ManifestDigest != p.ManifestDigest:
 		o.Message = lastOf(strings.TrimSpace(o.Message + "\nthe app declares other tasks or settings on node " + d.Hostname + "; the first report is in use"))
 	case applied:
-	case refusal != nil && p.Proven: // the code that serves continues with the existing sockets
-		d.NextStatus, d.NextMessage = Failed, lastOf(refusal.Error())
-	case pending && d.NextStatus == Ready:
+	case refusal != "" && (p.Proven || !pending):
+		rejectDeployment(o, p, refusal)
+	case pending && d.NextStatus == Ready && !awaitsReview(c, processor):
 		d.NextStatus = Building
 	case pending:
-	case refusal != nil:
-		o.Status, o.Message, d.Running = Failed, lastOf(refusal.Error()), 0
 	case !p.Proven && o.Status == Running:
 		o.Status, d.Running = Starting, 0
 	}
 }
 
+// rejectDeployment records in a deployment why its manifest is rejected. Code that serves continues
+// with the existing sockets.
+func rejectDeployment(o *messages.Object, p *messages.Processor, refusal string) {
+	if d := o.GetDeployment(); p.Proven {
+		d.NextStatus, d.NextMessage = Failed, refusal
+	} else {
+		o.Status, o.Message, d.Running = Failed, refusal, 0
+	}
+}
+
+// removal says how a manifest treats the sockets of the functions that it lacks.
+type removal struct {
+	retired []string // functions that keep their sockets
+	force   bool     // the other sockets lose their plugs and pending calls
+}
+
 // applyManifest makes an app's tasks and sockets match a manifest, or changes nothing.
-func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest) *messages.Error {
+func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	over := kv.NewOverlay(c.Tx)
 	all := &change{Tx: over, index: c.index, now: c.now, together: &together{}}
-	if refusal := all.followManifest(processor, m); refusal != nil {
+	if refusal := all.followManifest(processor, m, how); refusal != nil {
 		return refusal
 	}
 	all.settleTogether()
 	c.commit(over)
+	c.dropReview(processor.Id)
 	p := processor.GetProcessor()
 	p.ManifestRevision, p.ManifestDigest, p.Warnings = m.Revision, m.Digest, m.Warnings
 	chooseAppConcurrency(p, m)
@@ -143,14 +158,14 @@ func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest)
 	return nil
 }
 
-func (c *change) followManifest(processor *messages.Object, m *messages.Manifest) *messages.Error {
+func (c *change) followManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	const op = "deploy app"
 	p := processor.GetProcessor()
 	before, now := declaredSockets(c, processor.Id), &messages.Manifest{}
 	for _, s := range m.Sockets {
 		now.Sockets = append(now.Sockets, &messages.AppSocket{Name: p.AppPrefix + s.Name, Socket: s.Socket})
 	}
-	if refusal := c.pruneSockets(op, processor, m.Functions, before, socketsByName(now)); refusal != nil {
+	if refusal := c.pruneSockets(op, processor, m.Functions, before, socketsByName(now), how); refusal != nil {
 		return refusal
 	}
 	// A socket that is being deleted keeps its task until its partition has removed it.
@@ -169,21 +184,21 @@ func (c *change) followManifest(processor *messages.Object, m *messages.Manifest
 }
 
 // pruneSockets deletes the sockets that a manifest no longer declares, or whose function it lacks.
-func (c *change) pruneSockets(op string, processor *messages.Object, functions []*messages.Function, before, now map[string]*messages.Socket) *messages.Error {
+func (c *change) pruneSockets(op string, processor *messages.Object, functions []*messages.Function, before, now map[string]*messages.Socket, how removal) *messages.Error {
 	names := functionNames(functions)
 	gone := slices.DeleteFunc(referring(c, reference{processor.Kind, processor.Id}, messages.Kind_KIND_SOCKET), func(o *messages.Object) bool {
 		_, served := slices.BinarySearch(names, o.GetSocket().Function)
-		return o.Status == Deleting || served && (before[o.Name] == nil || now[o.Name] != nil)
+		return o.Status == Deleting || slices.Contains(how.retired, o.GetSocket().Function) || served && (before[o.Name] == nil || now[o.Name] != nil)
 	})
 	if len(gone) > 0 && !processor.GetProcessor().Prune {
 		return messages.Errorf(messages.Conflict, op, processor.Name, "the new code has no tasks for these existing sockets: %s", listed(namesOf(gone))).
 			WithHint("to delete them, run: flowcli spawn -n %s --prune", processor.Name)
 	}
 	for _, o := range gone {
-		if refusal := c.checkUnplugged("delete socket", o, false); refusal != nil {
+		if refusal := c.checkUnplugged("delete socket", o, how.force); refusal != nil {
 			return refusal.WithHint("delete the plugs first")
 		}
-		c.deleteSocket(o, false)
+		c.deleteSocket(o, how.force)
 	}
 	return nil
 }
@@ -241,13 +256,16 @@ func (c *change) appQueue(processor *messages.Object) (string, *messages.Error) 
 		Kind: messages.Kind_KIND_QUEUE, Owner: processor.Owner, Spec: &messages.Object_Queue{Queue: &messages.Queue{Durable: true, Reliable: true}}}})
 }
 
-// removePrunedTask removes the task of an app's deleted socket if only that socket retained it.
+// removePrunedTask removes the task of an app's deleted socket if only that socket retained it. An
+// actor class goes with its last method.
 func (c *change) removePrunedTask(socket *messages.Socket) {
-	if load(c, messages.Kind_KIND_PROCESSOR, socket.GetProcessor()).GetProcessor().GetApp() == "" {
+	processor := load(c, messages.Kind_KIND_PROCESSOR, socket.GetProcessor())
+	if !processor.GetProcessor().HasManifest() {
 		return
 	}
 	if task := load(c, messages.Kind_KIND_TASK, socket.Task); task.GetTask().GetRetired() && !refers(c, reference{task.Kind, task.Id}, messages.Kind_KIND_SOCKET) {
 		c.removeTask(task)
+		c.removeEmptyClass(processor, task.GetTask())
 	}
 }
 

@@ -12,12 +12,14 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-func withApp(t *testing.T) *world {
+func withApp(t *testing.T) *world { return withAppAt(t, messages.LevelApps) }
+
+func withAppAt(t *testing.T, level uint32) *world {
 	w := newWorld(t)
 	node := nodeInfo("a", 1, 2)
-	node.FeatureLevel = messages.LevelApps
+	node.FeatureLevel = level
 	w.do(&messages.Found{NetworkId: "net", Name: "net", Partitions: 1, Founder: node})
-	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelApps})
+	w.do(&messages.RaiseFeatureLevel{Level: level})
 	create := processor("shop", 1)
 	create.Object.GetProcessor().App = messages.AppPython
 	w.do(create)
@@ -139,7 +141,7 @@ func TestInvalidVariablesAreRejected(t *testing.T) {
 // Whichever commit serves, the sockets must be those that its code declares.
 func TestSocketsOfAServingAppMatchItsManifest(t *testing.T) {
 	for seed := *first; seed < *first+20; seed++ {
-		rng, w := rand.New(rand.NewPCG(seed, 4)), withApp(t)
+		rng, w := rand.New(rand.NewPCG(seed, 4)), withAppAt(t, []uint32{messages.LevelApps, messages.LevelManifests}[seed%2])
 		manifests := []*messages.Manifest{w.manifest(1, "a.f")}
 		declared := map[string]*messages.Manifest{"c1": manifests[0]}
 		w.reportsApp(manifests[0])
@@ -153,6 +155,9 @@ func TestSocketsOfAServingAppMatchItsManifest(t *testing.T) {
 				manifests = append(manifests, declared[commit])
 			case 1:
 				w.acknowledge(1)
+				if len(DueReviews(w.state)) > 0 {
+					w.review(&messages.ReviewManifest{})
+				}
 			case 2:
 				w.reportsApp(manifests[rng.IntN(len(manifests))])
 			default:

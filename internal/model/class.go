@@ -2,6 +2,7 @@ package model
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
@@ -11,9 +12,10 @@ import (
 
 // Classes returns the sorted names of a processor's actor classes.
 func Classes(view kv.View, processor string) (names []string) {
+	level := FeatureLevel(view)
 	for _, o := range Tasks(view, processor) {
 		if task := o.GetTask(); task.Kind.Method() {
-			class, _ := messages.SplitMethod(task.Function)
+			class, _ := messages.SplitMethodAt(level, task.Function)
 			names = append(names, class)
 		}
 	}
@@ -21,11 +23,43 @@ func Classes(view kv.View, processor string) (names []string) {
 	return slices.Compact(names)
 }
 
+// FindClass returns the processor of an actor class, and the class's name in it. The name is
+// PROCESSOR.CLASS, or the name of a method's socket without the method. If there is no such class, the
+// processor is nil.
+func FindClass(view kv.View, name string) (processor *messages.Object, class string) {
+	for at := min(len(name)-1, messages.MaxName); at > 0; at-- { // both parts can contain dots
+		if name[at] != '.' {
+			continue
+		}
+		if o := find(view, messages.Kind_KIND_PROCESSOR, name[:at]); o != nil && slices.Contains(Classes(view, o.Id), name[at+1:]) {
+			return o, name[at+1:]
+		}
+	}
+	prefix := nameKey(messages.Kind_KIND_SOCKET, name+".")
+	for _, rest := range keysBelow(view, prefix) {
+		if strings.Contains(rest, ".") {
+			continue
+		}
+		s := named(view, messages.Kind_KIND_SOCKET, name+"."+rest).GetSocket()
+		if class, method := messages.SplitMethod(s.GetFunction()); s.GetKind().Method() && method == rest {
+			return load(view, messages.Kind_KIND_PROCESSOR, s.Processor), class
+		}
+	}
+	return nil, ""
+}
+
+// IsResultStore reports whether a class holds a Celery application's results. They expire, so an
+// update neither protects nor deletes them.
+func IsResultStore(p *messages.Processor, class string) bool {
+	return p.GetApp() == messages.AppCelery && class == messages.CeleryResultsClass
+}
+
 // RemovedClasses returns the actor classes of a processor that have no method among the functions.
 func RemovedClasses(view kv.View, processor string, functions []*messages.Function) []string {
+	level := FeatureLevel(view)
 	return slices.DeleteFunc(Classes(view, processor), func(name string) bool {
 		return slices.ContainsFunc(functions, func(f *messages.Function) bool {
-			class, _ := messages.SplitMethod(f.Name)
+			class, _ := messages.SplitMethodAt(level, f.Name)
 			return f.Kind.Method() && class == name
 		})
 	})
@@ -60,6 +94,17 @@ func (c *change) removeClasses(processor *messages.Object, functions []*messages
 	}
 }
 
+// removeEmptyClass deletes the state of a removed task's class, if the class has no other method.
+func (c *change) removeEmptyClass(processor *messages.Object, removed *messages.Task) {
+	if FeatureLevel(c) < messages.LevelManifests || !removed.Kind.Method() || processor.Status == Deleting {
+		return
+	}
+	p := processor.GetProcessor()
+	if class, _ := messages.SplitMethod(removed.Function); !IsResultStore(p, class) && !slices.Contains(Classes(c, processor.Id), class) {
+		c.send(messages.GroupID(p.Partition), &messages.RemoveClass{Processor: processor.Id, Class: class})
+	}
+}
+
 // followKind updates a socket to the kind of its function in new code.
 func (c *change) followKind(o *messages.Object, functions []*messages.Function) {
 	s := o.GetSocket()
@@ -76,9 +121,10 @@ func (c *change) otherMethods(o *messages.Object) []*messages.Object {
 	if !s.GetKind().Method() || FeatureLevel(c) < messages.LevelDurable {
 		return nil
 	}
-	class, _ := messages.SplitMethod(s.Function)
+	level := FeatureLevel(c)
+	class, _ := messages.SplitMethodAt(level, s.Function)
 	return slices.DeleteFunc(referring(c, reference{messages.Kind_KIND_PROCESSOR, s.Processor}, messages.Kind_KIND_SOCKET), func(other *messages.Object) bool {
-		otherClass, _ := messages.SplitMethod(other.GetSocket().Function)
+		otherClass, _ := messages.SplitMethodAt(level, other.GetSocket().Function)
 		return other.Id == o.Id || other.Status == Deleting || !other.GetSocket().Kind.Method() || otherClass != class
 	})
 }

@@ -108,8 +108,9 @@ func (c *change) deleteProcessor(o *messages.Object) {
 	o.Status, o.RequestedStatus, o.Message = Deleting, Stopped, ""
 	o.GetProcessor().Shortfall, o.GetProcessor().Serving = 0, nil
 	c.Delete(stagedKey(o.Id))
-	if o.GetProcessor().App != "" {
+	if o.GetProcessor().HasManifest() {
 		c.Delete(declaredKey(o.Id))
+		c.dropReview(o.Id)
 	}
 	c.save(o)
 	c.disappear(o, messages.GroupID(o.GetProcessor().Partition), &messages.RemoveProcessor{Processor: o.Id})

@@ -28,6 +28,7 @@ import (
 //	m/w/ id / index(8) function    a text that was put in the place of a processor's function
 //	m/p/ id                        the index(8) of the entry that gave a processor its path over HTTP
 //	m/t/ id                        the sockets that an app's serving manifest declares
+//	m/review/ id                   a manifest that waits for its review, or the review's refusal
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear
 //	m/ix/d/ id / state(3) name     the id of a deployment of a processor
 //	m/ix/p/ id                     how many slots of a processor are placed: a number(8)
@@ -59,6 +60,7 @@ const (
 	texts         = "m/w/"
 	endpointSince = "m/p/"
 	declarations  = "m/t/"
+	reviews       = "m/review/"
 	clearBefore   = "m/y"
 	storedHeads   = "m/s/"
 	storedCommits = "m/u/"
@@ -108,6 +110,8 @@ func removedKey(node string) []byte { return path(removedNodes, node) }
 func stagedKey(processor string) []byte { return path(stagings, processor) }
 
 func declaredKey(processor string) []byte { return path(declarations, processor) }
+
+func reviewKey(processor string) []byte { return path(reviews, processor) }
 
 func historyPrefix(processor string) []byte { return path(histories, processor, "") }
 

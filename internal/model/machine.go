@@ -122,6 +122,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.recordEdit(m) }, true
 	case *messages.SetTargets:
 		return func() *messages.Error { return c.setTargets(m) }, true
+	case *messages.ReviewManifest:
+		return func() *messages.Error { return c.reviewManifest(m) }, true
 	case *messages.StoreCommit:
 		return func() *messages.Error { return c.storeCommit(m) }, true
 	case *messages.DropRepository:

@@ -145,6 +145,9 @@ func (c *change) whyNotYet(o *messages.Object, deployments []*messages.Object) s
 		return deployments[i].GetDeployment()
 	}
 	update, goesOn := "update to commit "+shortCommit(p.ResolvedCommit), storedtext.StillServing.At(FeatureLevel(c), shortCommit(p.Serving.Commit))
+	if awaitsReview(c, o) {
+		return update + " is being checked" + goesOn
+	}
 	if in(Ready) != nil {
 		if refusal := c.checkFunctions(updating, o, staged(c, o.Id)); refusal != nil {
 			return update + " waits" + goesOn + ": " + refusal.Error()

@@ -53,6 +53,7 @@ func (c *change) update(m *messages.Update) *messages.Error {
 		c.setApart(o, fresh, m.By)
 		c.recordOverrides(o, fresh, m.By)
 		c.updateProcessor(o, fresh, m)
+		c.forceManifest(fresh, m)
 	case messages.Kind_KIND_NODE, messages.Kind_KIND_SCHEDULER:
 		c.save(fresh)
 		c.place()

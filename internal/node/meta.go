@@ -16,10 +16,12 @@ type metaObserver struct {
 	node       *Node
 	rep        *replica
 	rebalancer *leaderTask
+	reviewer   *leaderTask
 }
 
 func (o *metaObserver) attach(rep *replica) error {
 	o.rep, o.rebalancer = rep, &leaderTask{node: o.node, run: o.node.rebalance}
+	o.reviewer = &leaderTask{node: o.node, run: o.node.reviewManifests}
 	return nil
 }
 
@@ -30,12 +32,14 @@ func (o *metaObserver) Applied(_ uint64, results []messages.Result) {
 func (o *metaObserver) Leading(uint64) {
 	o.rep.courier.start()
 	o.rebalancer.start()
+	o.reviewer.start()
 	o.node.kick()
 }
 
 func (o *metaObserver) Following() {
 	o.rep.courier.stop()
 	o.rebalancer.stop()
+	o.reviewer.stop()
 }
 
 // changes tells whoever waits that the model has changed.

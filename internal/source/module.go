@@ -2,7 +2,6 @@ package source
 
 import (
 	"context"
-	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/object"
 
 	"github.com/elasticcode/flow/internal/source/annotation"
+	runner "github.com/elasticcode/flow/internal/worker/python"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -169,9 +169,6 @@ func readFile(tree *object.Tree, file string) ([]byte, error) {
 	return text, nil
 }
 
-//go:embed python/functions.py
-var functionsScript string
-
 // readFunctions reads a module's syntax tree with the Python that will run it.
 func (l python) readFunctions(ctx context.Context, m module, commit string, text []byte) ([]*messages.Function, error) {
 	functions, reason, err := l.parseFunctions(ctx, m, text)
@@ -195,7 +192,7 @@ func readable(m module, commit, by string, functions []*messages.Function, reaso
 // parseFunctions gives the public functions of a text, or why it is no Python.
 func (l python) parseFunctions(ctx context.Context, m module, text []byte) (functions []*messages.Function, reason string, err error) {
 	return parsedFunctions(m, func() ([]byte, error) {
-		return l.source.parse(l.interpreter, text, nil, func() ([]byte, error) { return l.script(ctx, functionsScript, text) })
+		return l.source.parse(l.interpreter, text, nil, func() ([]byte, error) { return l.script(ctx, runner.Parser, text) })
 	})
 }
 

@@ -89,8 +89,8 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 		}
 		for _, f := range functions {
 			f.Name = name + "." + f.Name
-			if f.Kind.Durable() || f.Kind.Method() {
-				manifest.Warnings = append(manifest.Warnings, f.Name+" is not served: deploy durable functions and actors with --module")
+			if e.Edition == 0 && (f.Kind.Durable() || f.Kind.Method()) {
+				manifest.Warnings = append(manifest.Warnings, f.Name+` is not served: to serve actors and durable functions, add the key "elasticcode" to package.json`)
 				continue
 			}
 			socket, err := appSocket(f)

@@ -36,7 +36,7 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 	}
 	for _, c := range cases {
 		functions, reason, err := parsedFunctions(module{}, func() ([]byte, error) {
-			cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", functionsScript)
+			cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", runner.Parser)
 			cmd.Stdin = strings.NewReader(c.code)
 			return cmd.Output()
 		})
@@ -60,7 +60,7 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 func TestPythonReaderFindsBlobTypes(t *testing.T) {
 	t.Parallel()
 	functions, _, err := parsedFunctions(module{}, func() ([]byte, error) {
-		cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", functionsScript)
+		cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", runner.Parser)
 		cmd.Stdin = strings.NewReader("import elasticcode as ec\nfrom elasticcode import File, Blob as B\nfrom other import Directory\n" +
 			"def f(a: File, b: 'B | None', c: ec.Directory, d: Directory, e: bytes, f: list[File], g: Literal['File']): pass")
 		return cmd.Output()

@@ -35,6 +35,12 @@ func (g *Guard) checkNeeds(ctx context.Context, who *identity, needs []access.Ne
 			}
 			continue
 		}
+		if need.Class != "" {
+			if err := g.checkClass(ctx, who, need); err != nil {
+				return err
+			}
+			continue
+		}
 		err := g.has(ctx, who, need)
 		if err == nil && need.Name != "" && slices.Equal(need.Any, []access.Right{access.EditProcessorCode}) {
 			err = g.allowCode(ctx, who, need)

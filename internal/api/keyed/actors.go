@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -148,7 +147,7 @@ func (s *Actors) actor(ctx context.Context, op, name, id string, change *message
 	return page.Actors[0], nil
 }
 
-// class finds a class by its name, PROCESSOR.CLASS.
+// class finds a class by a name that model.FindClass accepts.
 func (s *Actors) class(ctx context.Context, op, name string) (c class, err error) {
 	if access.IsResultStore(name) {
 		return s.resultStore(ctx, op, name)
@@ -157,16 +156,15 @@ func (s *Actors) class(ctx context.Context, op, name string) (c class, err error
 	if processor == "" || className == "" {
 		return c, messages.Errorf(messages.Invalid, op, "class "+name, "invalid class name: must be PROCESSOR.CLASS, such as shop.Cart")
 	}
-	c.name = className
 	err = s.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if c.processor, c.name = model.FindClass(view, name); c.processor != nil {
+			return nil
+		}
 		var found bool
 		if c.processor, found = model.Get(view, messages.Kind_KIND_PROCESSOR, processor); !found {
 			return backend.NotFound(view, op, messages.Kind_KIND_PROCESSOR, processor)
 		}
 		classes := model.Classes(view, c.processor.Id)
-		if slices.Contains(classes, className) {
-			return nil
-		}
 		missing := messages.Errorf(messages.NotFound, op, "class "+name, "processor %s has no actor class %q", c.processor.Name, className)
 		if len(classes) == 0 {
 			return missing.WithHint("mark a class with @actor, and run flowcli spawn again")

@@ -10,16 +10,13 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// resultStoreClass is the actor class that elasticcode.celery declares for its results.
-const resultStoreClass = "CeleryResults"
-
 // resultStore finds the class of a Celery result store by its socket. The socket's name alone must
 // not be enough, or permission to run a method would allow editing its actors.
 func (s *Actors) resultStore(ctx context.Context, op, name string) (c class, err error) {
 	find := func(view kv.View, _ uint64) error {
 		socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, name)
 		c.name, _ = messages.SplitMethod(socket.GetSocket().GetFunction())
-		if c.name == resultStoreClass {
+		if c.name == messages.CeleryResultsClass {
 			c.processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().Processor)
 		}
 		if c.processor.GetProcessor().GetApp() != messages.AppCelery {

@@ -73,8 +73,9 @@ func withoutBlobTypes(functions []*messages.Function) []*messages.Function {
 // protectCode completes an update of a processor's code. It keeps the functions that pinned calls and
 // workflows may still call. Without force, it rejects the removal of a class that has state.
 func (o *Service) protectCode(ctx context.Context, op string, processor *messages.Object, update *messages.Update, force bool) error {
-	if processor.GetProcessor().GetApp() != "" {
-		return nil // an app has neither pinned calls nor actors
+	if update.Object.GetProcessor().HasManifest() { // ReviewManifest makes the checks
+		update.Force = force && o.cluster.Level() >= messages.LevelManifests
+		return nil
 	}
 	retired, _, err := o.neededByPins(ctx, processor, update.Functions)
 	if err != nil {
@@ -124,6 +125,9 @@ func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *mes
 	var classes []string
 	err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
 		classes = model.RemovedClasses(view, processor.Id, functions)
+		if len(functions) > 0 {
+			classes = slices.DeleteFunc(classes, func(class string) bool { return model.IsResultStore(processor.GetProcessor(), class) })
+		}
 		return nil
 	})
 	if err != nil {
@@ -150,14 +154,21 @@ func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *mes
 // while there are any.
 func (o *Service) refuseRetiredInUse(ctx context.Context, op string, socket *messages.Object) error {
 	var processor *messages.Object
+	var remaining []*messages.Function
 	err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
 		if task, _ := model.TaskOf(view, socket); task.GetTask().GetRetired() {
 			processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().Processor)
+			remaining = withoutRetiredMethods(view, task.GetTask())
 		}
 		return nil
 	})
 	if err != nil || processor == nil {
 		return err
+	}
+	if processor.GetProcessor().HasManifest() && socket.GetSocket().Kind.Method() { // a removed class goes with its last socket
+		if err := o.refuseStateLoss(ctx, op, processor, remaining); err != nil {
+			return err
+		}
 	}
 	pinned, err := o.isPinned(ctx, socket)
 	if err != nil {
@@ -173,6 +184,18 @@ func (o *Service) refuseRetiredInUse(ctx context.Context, op string, socket *mes
 	}
 	return messages.Errorf(messages.Conflict, op, subjectOf(socket.Kind, socket.Name), "this function may still be needed by %s in progress on an earlier version of the code", rpc.Count(calls, "call")).
 		WithHint("wait for those calls to complete, or move them to the current code with `flowcli workflow upgrade`; to delete anyway, use --force")
+}
+
+// withoutRetiredMethods returns the functions of a task's processor, except the retired ones of its class.
+func withoutRetiredMethods(view kv.View, of *messages.Task) (functions []*messages.Function) {
+	class, _ := messages.SplitMethod(of.Function)
+	for _, o := range model.Tasks(view, of.Processor) {
+		task := o.GetTask()
+		if other, _ := messages.SplitMethod(task.Function); other != class || !task.Retired {
+			functions = append(functions, &messages.Function{Name: task.Function, Kind: task.Kind})
+		}
+	}
+	return functions
 }
 
 // RefuseLoss returns an error for each change that would delete actor state, or remove a function that

@@ -115,7 +115,7 @@ func (r *reading) classes(ctx context.Context) (classes []actorClass, err error)
 		if processor == "" { // it is hidden from the caller
 			processor = strings.TrimSuffix(o.Name, "."+s.Function)
 		}
-		classes = append(classes, actorClass{processor + "." + class, request})
+		classes = append(classes, actorClass{messages.ClassName(processor, o), request})
 	}
 	slices.SortFunc(classes, func(a, b actorClass) int { return strings.Compare(a.name, b.name) })
 	return classes, nil

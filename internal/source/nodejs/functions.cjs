@@ -1,6 +1,6 @@
 'use strict';
 // Reads a module's source from standard input and writes its exported functions as JSON, like
-// python/functions.py. The source is parsed, never run. The first argument is the file name. With
+// flow_runner/parser.py. The source is parsed, never run. The first argument is the file name. With
 // the second argument `defined`, unexported functions are included too, for overrides. With
 // `tagged`, only those with a tag are, for apps.
 // The input starts with the parser's source and a NUL, since the parser is too large for an argument.

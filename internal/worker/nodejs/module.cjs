@@ -93,9 +93,11 @@ class Module {
 
   /** Returns an actor's class, and the name of its method. @param {string} name such as Cart.add @returns {[any, string]} */
   findMethod(name) {
-    const [actor, method] = name.split('.');
-    const { default: main } = this.exports;
-    const found = [this.exports[actor], main?.[actor], main].find((candidate) => typeof candidate?.prototype?.[method] === 'function');
+    const parts = name.split('.'); // in an app, a name starts with its module
+    const [actor, method] = parts.splice(-2);
+    const exports = parts.length ? (this.modules.get(parts.join('.')) ?? {}) : this.exports;
+    const { default: main } = exports;
+    const found = [exports[actor], main?.[actor], main].find((candidate) => typeof candidate?.prototype?.[method] === 'function');
     if (!found) throw new ReferenceError(`module ${this.name} has no method ${name}; available: ${Object.keys(this.signatures).join(', ')}`);
     return [found, method];
   }

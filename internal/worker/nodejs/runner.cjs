@@ -222,11 +222,11 @@ class Runner {
 
   /**
    * Runs user code as part of a call. A thenable, such as a query builder, starts its work in the call's context too.
-   * @param {Origin} origin @param {() => any} code
+   * @param {Origin} origin @param {() => any} code @param {boolean} inHooks whether the aroundCall hooks enclose it
    */
-  enter(origin, code) {
+  enter(origin, code, inHooks = !origin.scope) {
     this.current = origin;
-    const hooked = lifecycle.callHooks.length && !origin.scope;
+    const hooked = lifecycle.callHooks.length && inHooks;
     return this.strays.origin.run(origin, invoke, hooked ? () => lifecycle.throughHooks(thisCall(this), code) : code);
   }
 

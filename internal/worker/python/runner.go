@@ -8,3 +8,8 @@ import "embed"
 //
 //go:embed flow_runner/*.py
 var Modules embed.FS
+
+// Parser is the script that lists the functions in a module's source code.
+//
+//go:embed flow_runner/parser.py
+var Parser string

@@ -35,8 +35,9 @@ def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> An
     reminders that it sets are all stored together, or not at all.
 
     `expire` is a duration. If an actor receives no call for that long, its state is deleted. `name` is the name under
-    which the state is stored, and defaults to the class's name. Set it to the old name when you rename a class. The
-    other settings are those of `@task`, and apply to every method.
+    which the state is stored, and defaults to the class's name. Set it to the old name when you rename a class. In
+    an app, it can include the old module, as in `name="old.module.Cart"`. The other settings are those of `@task`, and
+    apply to every method.
     """
     _settings.check("actor", settings, ACTOR, ("name",))
 
@@ -58,6 +59,12 @@ def readonly(method: F, /) -> F:
     """
     vars(method)["__readonly__"] = True
     return method
+
+
+def full_name(cls: type) -> str:
+    """Returns an actor class's name with its module, which starts the names of its sockets."""
+    name: str = vars(cls)["__actor_name__"]
+    return name if "." in name else f"{cls.__module__}.{name}"
 
 
 def methods_of(cls: type) -> list[str]:
@@ -87,7 +94,7 @@ class Actor(Generic[A]):
         elif cls.__module__ == "__main__":
             raise Refused(f"{cls.__qualname__} is defined in the main program; move it to a module in a repository so that nodes can run it")
         else:
-            self._name = f"{cls.__module__}.{vars(cls)['__actor_name__']}"
+            self._name = full_name(cls)
 
     def __getattr__(self, method: str) -> Socket[..., Any]:
         if method.startswith("_"):

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -54,3 +55,9 @@ class Deployment(unittest.TestCase):
 
     def json(self, *args):
         return json.loads(self.flowcli("-o", "json", *args))
+
+    def until(self, holds):
+        deadline = time.monotonic() + 120  # it only stops a test that hangs
+        while not holds():
+            self.assertLess(time.monotonic(), deadline, "timed out")
+            time.sleep(0.02)

@@ -193,7 +193,9 @@ class Apps(Deployment):
         self.commit({"backend/dry/a/tasks.py": tasks})
         dry_run = ("spawn", "-g", ".", "--app", "dry.*.tasks", "--prefix", "try", "--dry-run")
         found = self.json(*dry_run, "--env", "NAME=send")
-        self.assertEqual(found, {"sockets": ["try.send"], "warnings": ["dry.a.tasks.g is not served: deploy durable functions and actors with --module"]})
+        self.assertEqual(
+            found, {"sockets": ["try.send"], "warnings": ["dry.a.tasks.g is not served: to serve actors and durable functions, add the table [tool.elasticcode] to pyproject.toml"]}
+        )
         self.assertNotIn("try.", self.flowcli("ls", "processors") + self.flowcli("ls", "queues"))
         self.assertIn("KeyError: 'NAME'", self.flowcli(*dry_run, fails=True))
         self.assertIn("works only with a Python app", self.flowcli("spawn", "-g", ".", "--dry-run", fails=True))

@@ -21,6 +21,10 @@ def load(app: App) -> None:
     django.setup()
     installed = [config for config in apps.get_app_configs() if module_has_submodule(config.module, "tasks")]
     app.add_tasks([importlib.import_module(config.name + ".tasks") for config in installed])
+    manage_connections(app)
+
+
+def manage_connections(app: App) -> None:
     app.around.append(connections)
     app.around_async.append(async_connections)
 

@@ -11,15 +11,18 @@ import sys
 from contextlib import ExitStack
 
 from . import hooks as call_hooks
+from . import methods
 from .bundled._settings import as_text
 from .functions import Function
+from .project import has_table
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import ModuleType
-    from typing import Any, Callable, Iterable
+    from typing import Any, Callable, Iterable, Iterator
 
 MAX_DOC = 1000  # characters of a docstring in the manifest
+TABLE_HINT = "to serve actors and durable functions, add the table [tool.elasticcode] to pyproject.toml"
 
 
 class App:
@@ -30,9 +33,12 @@ class App:
         self.options: dict[str, str] = dict(option.partition("=")[::2] for option in hello.get("app_options", ()))
         self.prefix: str = hello.get("app_prefix", "")
         self.paths: list[str] = hello["paths"]
-        self.around: list[Callable] = []  # a loader's own hooks, which enclose the user's
+        self.around: list[Callable] = []  # a loader's own hooks for marked functions, which enclose the user's
         self.around_async: list[Callable] = []  # the same for coroutines and async generators
         self.added: dict[str, tuple[Callable, bool]] = {}
+        self.marked: set[str] = set()  # the names of the functions that add_tasks has added
+        self.actors: dict[str, type] = {}  # by MODULE.CLASS
+        self.checked: set[str] = set()  # the modules that the parser has checked
         self.functions: dict[str, Function] = {}
         self.declared: dict[str, list] = {"functions": [], "sockets": [], "warnings": []}
         self.exits = ExitStack()
@@ -51,6 +57,8 @@ class App:
         self.added[name] = function, hooks
         described = described or function
         entry = {"name": name, "doc": (inspect.getdoc(described) or "")[:MAX_DOC], "parameters": parameters(described)}
+        if kind.endswith("METHOD") and name.rpartition(".")[0] in self.actors:
+            entry["parameters"] = methods.with_actor_id(name, entry["parameters"])
         if kind or call_hooks.is_generator(function):
             entry["kind"] = kind or "FUNCTION_GENERATOR"
         if isinstance(webhook := getattr(function, "__webhook__", None), dict):
@@ -69,27 +77,70 @@ class App:
     def at_exit(self, callback: Callable[[], object]) -> None:
         self.exits.callback(callback)
 
-    def add_tasks(self, modules: Iterable[ModuleType]) -> None:
-        """Serves the @task and @webhook functions that the modules define, or import from their own submodules."""
-        for module in modules:
-            for attribute, value in list(vars(module).items()):
-                if not (inspect.isfunction(value) or type(value) is type) or not (value.__module__ + ".").startswith(module.__name__ + "."):
-                    continue  # other objects may be lazy proxies, which must not be touched
-                if "__durable__" in vars(value) or "__actor_name__" in vars(value):
-                    self.warn("%s.%s is not served: deploy durable functions and actors with --module" % (module.__name__, attribute))
-                elif "__task__" in vars(value):
-                    settings = dict(value.__task__)
-                    name = settings.pop("name", None) or "%s.%s" % (value.__module__, value.__qualname__)
-                    if self.added.get(name, (None,))[0] is not value:
-                        self.add(name, value, settings=settings)
-                        self.socket(name, name)
+    def add_tasks(self, modules: list[ModuleType]) -> None:
+        """Serves the marked functions and classes of modules. Actors and durable functions need the project's table."""
+        if not has_table():
+            self.warn_unserved(modules)
+        for _, value in definitions(modules):
+            if is_stateful(value) and not has_table():
+                continue
+            if "__actor_name__" in vars(value):
+                self.add_actor(value)
+            elif "__task__" in vars(value):
+                settings = dict(value.__task__)
+                name = settings.pop("name", None) or "%s.%s" % (value.__module__, value.__qualname__)
+                if is_stateful(value):
+                    self.check(value.__module__)
+                    methods.check_async(name, value)
+                if self.added.get(name, (None,))[0] is not value:
+                    self.add_marked(name, value, settings, "FUNCTION_DURABLE" if is_stateful(value) else "")
+
+    def warn_unserved(self, modules: Iterable[ModuleType]) -> None:
+        for name, value in definitions(modules):
+            if is_stateful(value):
+                self.warn("%s is not served: %s" % (name, TABLE_HINT))
+
+    def add_actor(self, cls: type) -> None:
+        name = vars(cls)["__actor_name__"]
+        if "." not in name:
+            name = "%s.%s" % (cls.__module__, name)
+        if self.actors.get(name) is cls:
+            return
+        if self.actors.setdefault(name, cls) is not cls:
+            raise ValueError("two actor classes are named %s" % name)
+        self.check(cls.__module__)
+        if "__actor_settings__" not in vars(cls):
+            self.warn("the settings of @actor on %s are ignored, because the project installs an older elasticcode package; remove or upgrade it" % name)
+        for attribute, method in methods.public_methods(cls).items():
+            function = "%s.%s" % (name, attribute)
+            self.add_marked(function, method, methods.settings_of(cls, method), methods.kind_of(function, method))
+
+    def add_marked(self, name: str, function: Callable, settings: dict[str, Any], kind: str) -> None:
+        self.add(name, function, hooks="DURABLE" not in kind, kind=kind, settings=settings)  # a replay would repeat the hooks
+        self.socket(name, name)
+        self.marked.add(name)
+
+    def check(self, module: str) -> None:
+        """Runs the parser's checks of actors and durable functions on a module's source code."""
+        from .parser import check_app_module
+
+        file = getattr(sys.modules.get(module), "__file__", None) or ""
+        if module in self.checked or not file.endswith(".py") or not os.path.isfile(file):
+            return
+        self.checked.add(module)
+        with open(file, "rb") as source:
+            try:
+                check_app_module(source.read())
+            except SyntaxError as error:
+                raise TypeError("%s, line %s: %s" % (module.replace(".", "/") + ".py", error.lineno, error.msg)) from None
 
     def start(self, wait: Callable[[Any], Any]) -> None:
         """Runs the on_start hooks. wait runs a coroutine in the worker's event loop."""
         for name, (function, hooked) in self.added.items():
-            found = self.functions[name] = Function(name, function)
+            found = self.functions[name] = Function(name, function, self.actors.get(name.rpartition(".")[0]))
             if hooked:
-                found.function = call_hooks.wrap(function, self.around_async if call_hooks.is_async(function) else self.around, wait)
+                own = self.around_async if call_hooks.is_async(function) else self.around
+                found.function = call_hooks.wrap(function, own if name in self.marked else [], wait)
         call_hooks.start(self.exits, wait)
 
     def manifest(self) -> bytes:
@@ -100,6 +151,19 @@ class App:
             return self.functions[name]
         except KeyError:
             raise AttributeError("app %s has no task %s" % (self.target, name)) from None
+
+
+def definitions(modules: Iterable[ModuleType]) -> Iterator[tuple[str, Any]]:
+    """Yields the functions and classes that modules define, or import from their own submodules."""
+    for module in modules:
+        for attribute, value in list(vars(module).items()):
+            # Other objects may be lazy proxies, which must not be touched.
+            if (inspect.isfunction(value) or issubclass(type(value), type)) and ("%s." % value.__module__).startswith(module.__name__ + "."):
+                yield "%s.%s" % (module.__name__, attribute), value
+
+
+def is_stateful(value: Any) -> bool:
+    return "__durable__" in vars(value) or "__actor_name__" in vars(value)
 
 
 def log_info() -> None:

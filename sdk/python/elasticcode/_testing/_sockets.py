@@ -11,7 +11,7 @@ from types import ModuleType
 from typing import Any, Callable, NoReturn, Union
 
 from .._durable._transaction import actor_name
-from ..actors import methods_of
+from ..actors import full_name, methods_of
 from ..errors import Refused
 from ..tree import Tree
 
@@ -23,7 +23,7 @@ class Method:
 
     def __init__(self, cls: type, name: str) -> None:
         self.cls, self.function = cls, getattr(cls, name)
-        self.actor = f"{cls.__module__}.{actor_name(cls)}"
+        self.actor = full_name(cls)
         takes = inspect.signature(self.function, follow_wrapped=False)
         first, *rest = takes.parameters.values()
         self.__signature__ = takes.replace(parameters=[first.replace(name="actor_id"), *rest])
@@ -65,7 +65,7 @@ def by_socket(given: Functions | Iterable[Functions]) -> dict[str, Callable[...,
         actors = [cls for cls in vars(given).values() if isinstance(cls, type) and actor_name(cls) and cls.__module__ == given.__name__]
         return {**{_task_name(f) or f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}, **by_socket(actors)}
     if isinstance(given, type) and actor_name(given):
-        return {f"{given.__module__}.{actor_name(given)}.{name}": Method(given, name) for name in methods_of(given)}
+        return {f"{full_name(given)}.{name}": Method(given, name) for name in methods_of(given)}
     if isinstance(given, (list, tuple)):
         found: dict[str, Callable[..., Any]] = {}
         for each in sorted(given, key=lambda each: isinstance(each, Mapping)):  # stand-ins last

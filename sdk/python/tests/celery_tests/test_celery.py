@@ -26,7 +26,7 @@ from celery import Celery, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, Unreachable, _celery_app, testing  # noqa: E402
+from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, testing  # noqa: E402
 from elasticcode._background import _mux, _outbox  # noqa: E402
 from elasticcode._calls import _dispatch  # noqa: E402
 from elasticcode._celery import _beat, _broker, _groups, _pending, _prefetch, _store  # noqa: E402
@@ -34,6 +34,7 @@ from elasticcode._transport import _client  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
 TIMEOUT = 120  # seconds; it only stops a test that hangs
+INSTALLED = ["--python", sys.executable, "--env", "PYTHONPATH=" + sysconfig.get_path("purelib")]  # instead of requirements, which need an index
 running = SimpleNamespace(stack=contextlib.ExitStack())
 
 
@@ -44,11 +45,14 @@ def setUpModule():
     running.events, code = node.directory / "events", node.directory / "shop"
     running.events.mkdir()
     shutil.copytree(PROJECT, code)
+    deploy(code, "--celery", "shop.app", "-Q", "celery,mail", "--beat", "-w", 2, "--env", f"SHOP_EVENTS={running.events}")
+
+
+def deploy(code, *flags):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
     for command in ("init -q", "add .", "-c user.name=test -c user.email=test@localhost -c commit.gpgSign=false commit -qm shop"):
         subprocess.run(["git", *command.split()], cwd=code, env=environment, check=True)
-    installed = ["--python", sys.executable, "--env", "PYTHONPATH=" + sysconfig.get_path("purelib")]  # instead of requirements, which need an index
-    node.flowcli("spawn", "-g", code.as_uri(), "--celery", "shop.app", "-Q", "celery,mail", "--beat", "-w", 2, "--env", f"SHOP_EVENTS={running.events}", *installed)
+    running.node.flowcli("spawn", "-g", code.as_uri(), *flags, *INSTALLED)
 
 
 def until(holds):
@@ -72,6 +76,53 @@ def calls_of(task_id):
 
 def socket(name):
     return ask("Objects/Get", kind="KIND_SOCKET", name=name)["object"]["socket"]
+
+
+DURABLE_PROJECT = {
+    "pyproject.toml": '[tool.elasticcode]\ncelery = "books.app"\n',
+    "books.py": """import elasticcode.celery
+from celery import Celery
+
+app = Celery("books", broker="elasticcode://", include=["lending"])
+app.conf.task_default_queue = "books"
+""",
+    "lending.py": """from books import app
+from elasticcode import Actor, actor, durable, task
+
+@app.task
+def remind():
+    pass
+
+@actor
+class Shelf:
+    def take(self):
+        self.taken = getattr(self, "taken", 0) + 1
+        return self.taken
+
+@task
+def publish():
+    return remind.delay().id
+
+@durable
+async def lend(shelf):
+    return [await Actor(Shelf, shelf).take.submit(), await publish.submit()]
+""",
+}
+
+
+class Projects(unittest.TestCase):
+    def test_a_celery_project_can_have_a_durable_function(self):
+        code = running.node.directory / "books"
+        code.mkdir()
+        for name, text in DURABLE_PROJECT.items():
+            (code / name).write_text(text)
+        deploy(code, "-w", 1)
+        taken, task_id = Socket("lending.lend")("a")
+        self.assertEqual(taken, 1)
+        until(lambda: [call["state"] for call in calls_of(task_id)] == ["finished"])
+        running.node.flowcli("spawn", "-g", code.as_uri(), "-Q", "loans", "-n", "loans", *INSTALLED)  # it must not claim the same sockets
+        for processor in ("loans", "books"):
+            running.node.flowcli("delete", "processor", processor, "--force")
 
 
 class Tasks(unittest.TestCase):

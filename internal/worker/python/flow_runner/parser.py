@@ -2,6 +2,9 @@
 
 The text is parsed, never run. Kinds of parameters are numbered like
 flow.v1.ArgumentKind.
+
+The node runs this file as a script, so it imports only the standard library.
+An app's worker imports it for check_app_module.
 """
 
 import ast
@@ -235,9 +238,9 @@ class Declarations:
                 found.append(setting)
         return found
 
-    def describe(self, node, name, takes, inherited=None):
-        """Returns a function's entry. For a method, inherited has the keyword arguments of @actor."""
-        used, method = self.decorators(node), inherited is not None
+    def kind_of(self, node, name, method):
+        """Returns a function's kind, or "" if it is plain. Raises SyntaxError if it cannot be of that kind."""
+        used = self.decorators(node)
         generator = any(isinstance(inner, (ast.Yield, ast.YieldFrom)) for inner in own_nodes(node))
         if generator and (method or "durable" in used):
             raise mistake(node, "%s cannot be a generator, because it is %s; return a value instead of using yield" % (name, "an actor's method" if method else "@durable"))
@@ -247,6 +250,11 @@ class Declarations:
         if "durable" in used:
             self.check_durable(node, name)
             kind = "durable_method" if method else "durable"
+        return kind
+
+    def describe(self, node, name, takes, inherited=None):
+        """Returns a function's entry. For a method, inherited has the keyword arguments of @actor."""
+        used, kind = self.decorators(node), self.kind_of(node, name, inherited is not None)
         hook = [keyword for keyword in used.get("webhook", []) if keyword.arg in WEBHOOK_SETTINGS]
         others = [keyword for keyword in used.get("webhook", []) if keyword not in hook]
         first = min([node.lineno] + [d.lineno for d in node.decorator_list])
@@ -274,11 +282,16 @@ class Declarations:
                 called = self.defined.get(dotted(call.func)) if isinstance(call, ast.Call) else None
                 if not isinstance(called, FUNCTION) or called.name in local:
                     continue
-                if not called.name.startswith("_"):
-                    advice = "write `await Socket({0}).submit(…)`, or rename it to _{0} if it has no side effects".format(called.name)
+                if advice := self.how_to_call(called):
                     raise mistake(call, "%s is @durable and calls %s directly, so the call would run again whenever the durable function is replayed to resume it; %s" % (name, called.name, advice))
                 if called not in bodies:
                     bodies.append(called)
+
+    def how_to_call(self, function):
+        """Returns how a durable function must call a task, or "" if the function is a helper."""
+        if function.name.startswith("_"):
+            return ""
+        return "write `await Socket({0}).submit(…)`, or rename it to _{0} if it has no side effects".format(function.name)
 
     def members(self, node, seen=()):
         """Returns the statements of a class, after those of its base classes in this module."""
@@ -294,17 +307,20 @@ class Declarations:
                 if isinstance(member, FUNCTION) and "durable" in self.decorators(member) and not self.is_base(node):
                     raise mistake(member, "%s.%s is @durable, but its class is not an @actor" % (node.name, member.name))
             return []
+        name, members = self.actor_name(node, keywords), self.members(node)
+        functions = {member.name: member for member in members if isinstance(member, FUNCTION)}
+        self.check_state(node, members, functions.get("__init__"))
+        inherited = [keyword for keyword in keywords if keyword.arg != "name"]
+        return [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)]
+
+    def actor_name(self, node, keywords):
         name = node.name
         for keyword in keywords:
             if keyword.arg == "name":
                 name = keyword.value.value if isinstance(keyword.value, ast.Constant) else None
                 if not (isinstance(name, str) and name.isidentifier()):
                     raise mistake(keyword.value, "the name of an @actor must be a valid Python identifier in quotes, such as name='Cart'")
-        members = self.members(node)
-        functions = {member.name: member for member in members if isinstance(member, FUNCTION)}
-        self.check_state(node, members, functions.get("__init__"))
-        inherited = [keyword for keyword in keywords if keyword.arg != "name"]
-        return [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)]
+        return name
 
     def is_base(self, node):
         return any(isinstance(other, ast.ClassDef) and node.name in map(dotted, other.bases) for other in self.defined.values())
@@ -339,17 +355,45 @@ class Declarations:
         return self.describe(node, name, [actor_id] + takes[1:], inherited)
 
 
+class AppDeclarations(Declarations):
+    """The rules for a module of an app. Only marked functions are tasks, and names can be computed."""
+
+    def how_to_call(self, function):
+        return "write `await %s.submit(…)`" % function.name if self.decorators(function).keys() & {"task", "durable", "webhook"} else ""
+
+    def actor_name(self, node, keywords):
+        return node.name
+
+    def is_base(self, node):
+        return True  # its subclass can be in another module
+
+
 def is_public_method(node):
     others = ("property", "cached_property", "getter", "setter", "deleter", "staticmethod", "classmethod")
     return not node.name.startswith("_") and not any(dotted(used).rpartition(".")[2] in others for used in node.decorator_list)
 
 
-def functions(data):
+def parse(data, rules):
+    """Returns a module's definitions, and its Declarations of the class rules."""
     encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
     text = io.TextIOWrapper(io.BytesIO(data), encoding).read()
     tree = ast.parse(data)
     defined = [(node, sure) for node, sure in definitions(tree.body)]
-    declarations = Declarations(tree, text, {node.name: node for node, _ in defined if not isinstance(node, ast.Name)})
+    return defined, rules(tree, text, {node.name: node for node, _ in defined if not isinstance(node, ast.Name)})
+
+
+def check_app_module(data):
+    """Raises SyntaxError for a mistake in the actors or durable functions of an app's module."""
+    defined, declarations = parse(data, AppDeclarations)
+    for node, _ in defined:
+        if isinstance(node, ast.ClassDef):
+            declarations.methods(node)
+        elif isinstance(node, FUNCTION):
+            declarations.kind_of(node, node.name, False)
+
+
+def functions(data):
+    defined, declarations = parse(data, Declarations)
     decorators = {node.name: node for node, _ in defined if isinstance(node, FUNCTION)}
     found = {}
     for node, sure in defined:
@@ -361,7 +405,7 @@ def functions(data):
             continue
         if node.name.startswith("_"):
             continue
-        takes = asked(node, text, decorators)
+        takes = asked(node, declarations.text, decorators)
         if not sure and node.name in found and found[node.name]["parameters"] != takes:
             takes = [dict(p, type="") for p in takes]
             if [dict(p, type="") for p in found[node.name]["parameters"]] != takes:
@@ -385,4 +429,5 @@ def main():
     sys.stdout.write(json.dumps(found))
 
 
-main()
+if __name__ == "__main__":
+    main()

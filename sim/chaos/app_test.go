@@ -1,0 +1,67 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// checkoutApp is a module of an app. Its arguments are the name of its payment task, and its price.
+const checkoutApp = `from elasticcode import Actor, actor, durable, event, task
+
+@actor
+class Cart:
+    def __init__(self):
+        self.items = 0
+
+    def add(self):
+        self.items += 1
+        return self.items
+
+@task
+def %[1]s(items):
+    return items * %[2]d
+
+@durable
+async def checkout(user):
+    items = await Actor(Cart, user).add.submit()
+    await event("paid")
+    return await %[1]s.submit(items)
+`
+
+// The leader of the meta group dies between two deployments, so its successor reviews the second one.
+func TestCheckoutOfAnAppSurvivesDeploymentsAndAKilledNode(t *testing.T) {
+	l := newLab(t, 3)
+	l.commit(l.repository, "pyproject.toml", "[tool.elasticcode]\napp = \"store.*.tasks\"\n")
+	release := func(payment string, price int) {
+		l.commit(l.repository, "store/orders/tasks.py", fmt.Sprintf(checkoutApp, payment, price))
+		l.cli("spawn", "-g", l.repository, "-w", "3", "--prune")
+	}
+	begin := func() string {
+		id := l.submit("store.orders.tasks.checkout", `"ada"`)
+		l.awaits(id, "paid")
+		return id
+	}
+	release("charge", 10)
+	first := begin()
+	release("bill", 100)
+	second := begin()
+
+	network, err := l.c.Network(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.node(network.Groups[0].GetLeader()).Kill()
+	release("collect", 1000)
+	for id, want := range map[string]string{first: "10", second: "200", begin(): "3000"} {
+		l.cli("workflow", "answer", id, "paid")
+		if got := l.ended(id, "finished").GetResult(); got != want {
+			t.Errorf("a checkout costs %s, want %s", got, want)
+		}
+	}
+	release("collect", 1)
+	l.until("the retired sockets are deleted", soon, func() bool { return len(l.list(messages.Kind_KIND_SOCKET, "processor=store")) == 3 })
+}
