@@ -50,14 +50,15 @@ def no_chain(first: object, second: object) -> NoReturn:
 _RETRIES = dict.fromkeys(("retry", "max_retries", "tries", "attempts"), "retries= sets the number of retries")
 _WAIT = {"timeout": "submit(…).get(timeout=…) limits the wait; options(timeout=…) limits the workflow's duration"}
 _OF_STEPS = dict.fromkeys(
-    ("retries", "retry_delay", "timelimit", "no_retry", "priority", *_RETRIES), "set this option on the step's socket: socket.options(retries=…, timelimit=…, priority=…).step(…)"
+    ("retries", "retry_delay", "time_limit", "timelimit", "no_retry", "priority", *_RETRIES),
+    "set this option on the step's socket: socket.options(retries=…, timelimit=…, priority=…).step(…)",
 )
 _KEY = {"key": "pass the key when you send the workflow: tree.submit(value, key=…)"}
 _CONCURRENCY = dict.fromkeys(("max_workers", "workers", "limit", "parallel", "max_concurrency"), "concurrency= limits the number of concurrent calls")
 
 FOR_SOCKET_OPTIONS = {
     **_RETRIES,
-    **dict.fromkeys(("timeout", "time_limit"), "timelimit= limits an attempt; submit(…).get(timeout=…) limits the wait; step(…).options(timeout=…) limits a workflow step"),
+    "timeout": "time_limit= limits an attempt; submit(…).get(timeout=…) limits the wait; step(…).options(timeout=…) limits a workflow step",
     **dict.fromkeys(("countdown", "eta"), 'delay="10m" or at=datetime delays the call'),
     **dict.fromkeys(("or_else", "on_error", "name"), "set this option on a workflow step: socket.step(…).options(…)"),
 }

@@ -171,6 +171,7 @@ class Socket(Sockets, Generic[P, R]):
         at: datetime | None = None,
         retries: int | None = None,
         retry_delay: float | str | None = None,
+        time_limit: float | str | None = None,
         timelimit: float | str | None = None,
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
         enqueue_timeout: float | str | None = None,
@@ -184,13 +185,15 @@ class Socket(Sockets, Generic[P, R]):
         To postpone a call by up to ten years, pass a `delay` such as `"10m"`, or pass `at`, which is a datetime with a
         time zone.
 
-        `retries`, `retry_delay`, `no_retry` and `timelimit` are the call's policy. Each one overrides the socket's
-        setting, except that `no_retry` adds to the socket's list.
+        `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`) are the call's policy. Each one
+        overrides the socket's setting, except that `no_retry` adds to the socket's list.
         """
         other = copy.copy(self)
         if enqueue_timeout is not None:
             other._enqueue_timeout = _time.timeout(enqueue_timeout)
-        policy = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit}
+        if time_limit is not None and timelimit is not None and _time.seconds(time_limit) != _time.seconds(timelimit):
+            raise Refused("time_limit= and timelimit= have different values; both are spellings of one option, so remove one of them")
+        policy = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit if time_limit is None else time_limit}
         other._policy = {**self._policy, **{name: value for name, value in policy.items() if value is not None}}
         if no_retry is not None:
             kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry

@@ -237,7 +237,8 @@ class Faults(unittest.TestCase):
 
         self.assertEqual(len(orders()), 6)
         self.assertEqual(orders(ordered=True), {(0, 1, 2)})
-        self.assertEqual(orders(per="job.user", concurrency=1), {(0, 1, 2), (0, 2, 1), (1, 0, 2)})
+        for spelling in "concurrency", "key_concurrency":
+            self.assertEqual(orders(per="job.user", **{spelling: 1}), {(0, 1, 2), (0, 2, 1), (1, 0, 2)})
 
     def test_a_late_call_runs_when_the_test_polls_or_waits_for_an_event(self):
         @durable
@@ -323,6 +324,15 @@ class Faults(unittest.TestCase):
         for send in (Socket("f").options(timelimit=5).submit, pipeline([Socket("f")]).options(timeout=5).submit):
             self.assertEqual(self.outcomes(partial(test, send), "timeout"), {(None, 1), ("timeout", 0), ("timeout", 1)})
         self.assertEqual(self.outcomes(partial(test, Socket("f").submit), "timeout"), {(None, 1)})
+
+    def test_a_time_limit_applies_in_every_spelling(self):
+        def test(spelling):
+            with local(f=task(**{spelling: 5})(lambda: None)):
+                error = Socket("f").submit().exception()
+            return error and error.type
+
+        for spelling in "time_limit", "timelimit":
+            self.assertEqual(self.outcomes(partial(test, spelling), "timeout"), {None, "timeout"})
 
     def test_a_cancelled_parent_learns_its_childs_real_outcome(self):
         def test(shielded):

@@ -31,7 +31,7 @@ class CommonMistakes(unittest.TestCase):
         for slip, words in (
             (lambda: f.options(retry=3), "'retry'; retries= sets"),
             (lambda: f.options(retires=3), "did you mean retries"),
-            (lambda: f.options(timeout=3), "timelimit= limits an attempt"),
+            (lambda: f.options(timeout=3), "time_limit= limits an attempt"),
             (lambda: f.options(colour=3), "valid arguments: key, priority"),
             (lambda: f.step().options(key="a"), r"tree.submit\(value, key"),
             (lambda: f.step().options(retries=3), r"socket.options\(retries"),

@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from deployment import Deployment
 
-from elasticcode import _settings, actor, durable, task, webhook
+from elasticcode import Refused, Socket, _settings, actor, durable, task, webhook
 from elasticcode._settings_table import ACTOR, DURABLE, TASK
 from elasticcode._transport import _client
 
@@ -91,6 +91,11 @@ class Decorators(unittest.TestCase):
             decorator(time_limit=60, timelimit="1m", rate="1/s", rate_limit=None)
             with self.assertRaisesRegex(TypeError, f"@{decorator.__name__} has both rate='1/s' and rate_limit='2/s'"):
                 decorator(rate="1/s", rate_limit="2/s")
+
+    def test_a_call_accepts_both_spellings_of_its_time_limit(self):
+        for options in {"time_limit": 60}, {"timelimit": 60}, {"time_limit": 60, "timelimit": "1m"}:
+            self.assertEqual(Socket("f").options(**options)._policy, {"timelimit": 60})
+        self.assertRaisesRegex(Refused, "different values", Socket("f").options, time_limit=1, timelimit=2)
 
     def test_computed_values_become_text(self):
         given = {"timelimit": timedelta(minutes=1), "debounce": 1e-5, "no_retry": (KeyError, json.JSONDecodeError), "concurrency": 2.0, "ordered": False, "cron": None}

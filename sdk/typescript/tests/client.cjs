@@ -209,6 +209,9 @@ test('calls with the same policy and tags share a batch', async (t) => {
   const [{ batch }, { run }] = node.requests[0].items;
   assert.deepEqual([batch.data, batch.tags, batch.policy], [['[1]', '[2]'], ['order=7'], { retries: 3, retrydelay: 1000, timelimit: 1, noRetry: ['Declined'] }]);
   assert.equal(run.policy.retries, 0);
+  await socket.options({ timeLimit: '2s' }).enqueue();
+  assert.equal(node.requests[1].items[0].run.policy.timelimit, 2000);
+  assert.throws(() => socket.options({ timeLimit: 1, timelimit: 2 }), /spellings of one option/);
   await assert.rejects(socket.options({ retries: -1 }).enqueue(), /retries must be a non-negative integer, not -1/);
   await assert.rejects(socket.options({ noRetry: 'Declined' }).enqueue(), /noRetry must be an array/);
   await assert.rejects(socket.options({ tags: ['order'] }).enqueue(), /tags must be an object/);

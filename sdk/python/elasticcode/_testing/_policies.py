@@ -7,6 +7,7 @@ import json
 from collections.abc import Mapping
 from typing import Any, Callable
 
+from .._settings_table import TASK
 from .._values._time import milliseconds
 from ._failures import type_name
 from ._payloads import Json, arguments_of
@@ -20,7 +21,8 @@ def merged(settings: Mapping[str, Any], own: Mapping[str, Any]) -> Json:
     kinds = settings.get("no_retry", ())
     kinds = [kinds] if isinstance(kinds, (str, type)) else kinds
     names = [kind if isinstance(kind, str) else type_name(kind) for kind in kinds]
-    return {**{name: settings[name] for name in NAMES if name in settings}, **own, "no_retry": [*names, *own.get("no_retry", ())]}
+    declared = {name: settings[TASK[name]] for name in NAMES if TASK[name] in settings}
+    return {**declared, **own, "no_retry": [*names, *own.get("no_retry", ())]}
 
 
 def retry_delay(policy: Mapping[str, Any], tries: int, failure: Json) -> int | None:
@@ -41,7 +43,7 @@ def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], requ
     """Returns the key whose calls run one at a time, or None if a socket's calls can run in any order."""
     if settings.get("ordered"):
         return ""
-    if "per" not in settings or settings.get("concurrency") != 1:
+    if "per" not in settings or settings.get("key_concurrency") != 1:
         return None
     positional, named = arguments_of(request, json.loads)
     try:

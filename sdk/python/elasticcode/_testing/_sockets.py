@@ -11,6 +11,7 @@ from types import ModuleType
 from typing import Any, Callable, NoReturn, Union
 
 from .._durable._transaction import actor_name
+from .._settings import canonical
 from ..actors import full_name, methods_of
 from ..errors import Refused
 from ..tree import Tree
@@ -92,8 +93,8 @@ def settings_by_socket(given: Functions | Iterable[Functions]) -> dict[str, dict
 
 def _settings(function: Any) -> dict[str, Any]:
     if isinstance(function, Method):
-        return {**vars(function.cls).get("__actor_settings__", {}), **_settings(function.function)}
-    return {name: value for name, value in getattr(function, "__task__", {}).items() if value is not None}
+        return {**canonical(vars(function.cls).get("__actor_settings__", {})), **_settings(function.function)}
+    return canonical(getattr(function, "__task__", {}))
 
 
 def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:
