@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	runner "github.com/elasticcode/flow/internal/worker/python"
 )
 
 func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
