@@ -162,11 +162,11 @@ celery-redis: build packages celery-env ## run the same Celery tasks on Flow and
 	@command -v redis-server >/dev/null || $(MAKE) --no-print-directory bin/redis/bin/redis-server
 	PATH="$$PATH:$(CURDIR)/bin/redis/bin" bin/celery/bin/python3 -B sdk/python/tests/celery_tests/test_redis.py
 
-bin/data/ready:
-	python3 -m venv bin/data && bin/data/bin/pip install -q --disable-pip-version-check 'numpy<2.5' 'pandas<3.2' 'polars<2.3' 'pyarrow<28' && touch $@
+bin/data/ready: Makefile
+	python3 -m venv bin/data && bin/data/bin/pip install -q --disable-pip-version-check 'numpy<2.5' 'pandas<3.2' 'polars<2.3' 'pyarrow<28' 'pydantic<3' && touch $@
 
-data: build bin/data/ready ## test arrays and tables against a node (installs numpy, pandas, polars and pyarrow)
-	bin/data/bin/python3 -B sdk/python/tests/data_tests/test_data.py
+data: build bin/data/ready ## test arrays and tables against a node (installs numpy, pandas, polars, pyarrow and pydantic)
+	bin/data/bin/python3 -B -m unittest discover -s sdk/python/tests/data_tests
 
 wheel: ## build the Python wheels into bin/ for `pip install` (needs only python3)
 	@mkdir -p bin

@@ -2,16 +2,14 @@
 
 import numpy as np
 import pandas as pd
-from elasticcode import File, task, this_call
+from elasticcode import File, this_call
 
 
-@task(binary=True)
 def clean(raw: File) -> pd.DataFrame:
     sales = pd.read_csv(raw, index_col="id").dropna()
     return sales[sales["price"] > 0]
 
 
-@task(binary=True)
 def train(sales: pd.DataFrame) -> dict:
     features = sales[["area", "rooms"]].assign(base=1).to_numpy()
     prices = sales["price"].to_numpy()

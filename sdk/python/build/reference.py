@@ -48,6 +48,7 @@ SECTIONS = (
         "tree.Tree tree.pipeline tree.parallel tree.funnel tree.segment tree.sleep tree.event tree.expr tree.switch tree.value tree.filter_items tree.template",
     ),
     ("Actors", "elasticcode", "actors.actor actors.readonly actors.Actor"),
+    ("Types", "elasticcode", "_values._registry.register _decoding.decode"),
     (
         "Files, arrays and tables",
         "elasticcode",

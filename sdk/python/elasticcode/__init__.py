@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from ._background import _process  # noqa: F401 (it records the process that imported the package)
 from ._functions._durable import continue_as_new, durable
 from ._lifecycle import around_call, on_start
+from ._values._registry import register
 from ._values._tags import blob
 from .actors import Actor, actor, readonly
 from .call import Call, task, this_call
@@ -22,6 +23,7 @@ from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound,
 
 if TYPE_CHECKING:
     from ._background._mux import flush
+    from ._decoding import decode
     from ._functions._batching import batched
     from ._functions._webhook import Request, Response, webhook
     from ._results._items import Items
@@ -38,6 +40,7 @@ _LATER = {
     name: module
     for module, names in {
         "_background._mux": "flush",
+        "_decoding": "decode",
         "_functions._batching": "batched",
         "_functions._webhook": "Request Response webhook",
         "_results._items": "Items",
@@ -65,6 +68,6 @@ __version__ = "0.2.0"
 __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
     "Refused", "RemoteError", "Request", "Response", "Result", "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "actor", "around_call", "batched", "blob",
-    "connect", "continue_as_new", "durable", "event", "expr", "filter_items", "flush", "funnel", "on_start", "parallel", "pipeline", "readonly", "segment", "sleep", "switch",
-    "task", "template", "this_call", "upload", "value", "webhook",
+    "connect", "continue_as_new", "decode", "durable", "event", "expr", "filter_items", "flush", "funnel", "on_start", "parallel", "pipeline", "readonly", "register",
+    "segment", "sleep", "switch", "task", "template", "this_call", "upload", "value", "webhook",
 ]  # fmt: skip

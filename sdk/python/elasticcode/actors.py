@@ -105,7 +105,7 @@ class Actor(Generic[A]):
             )
         from .socket import MethodSocket  # slow to import
 
-        return MethodSocket(f"{self._name}.{method}", self._id)
+        return MethodSocket(f"{self._name}.{method}", self._id, self._class and getattr(self._class, method))
 
     @overload
     def __getitem__(self, method: Callable[Concatenate[A, P], Coroutine[Any, Any, R]]) -> Socket[P, R]: ...

@@ -106,18 +106,16 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
 
     Calling the decorated function directly still runs it in the current process. To run it remotely, use one of the
     `Socket` methods that the decorator adds to the function: `enqueue` (alias `delay`), `aenqueue`, `submit`,
-    `options`, `step` and `map`. The result of a remote call is converted to the type in the function's return
-    annotation.
+    `options`, `step` and `map`. Arguments and results arrive as the types that the function declares.
 
-    With `convert=True` the arguments are converted too, for example to a data class, a pydantic model or a date.
-
-    With `binary=True`, the numpy arrays and pandas tables in the result are sent as if each was passed to `blob()`.
+    `convert` and `binary` have an effect only in [edition 1](values.md#edition-1). There, `convert=True` converts the
+    arguments to their annotated types, and `binary=True` sends the arrays and tables in the result as blobs.
     """
     _settings.check("task", settings, TASK, ("binary", "convert", "name"))
 
     def mark(function: Any) -> Any:
         if convert:
-            from ._values._convert import converting  # slow to import
+            from ._values._edition1 import converting  # slow to import
 
             function = converting(function)
         if hasattr(function, "__qualname__") and isinstance(getattr(function, "__dict__", None), dict):
@@ -142,11 +140,10 @@ class _Methods:
     def bind(self, name: str) -> Callable[..., Any]:
         def method(*a: Any, **k: Any) -> Any:
             if self._socket is None:
-                from ._values._convert import result_converter
                 from .socket import Socket
 
                 socket = Socket(self._function)
-                socket._convert = result_converter(self._function)
+                socket._declare(self._function, is_task=True)
                 self._socket = socket
             return getattr(self._socket, name)(*a, **k)
 

@@ -20,11 +20,12 @@ from ._results import _notebook
 from ._results._items import Items
 from ._results._members import Members
 from ._results._progress import Progress, progress_of
-from ._transport import _client, _encoding
+from ._transport import _client, _editions, _encoding
 from ._values import _tags, _time
 from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
 if TYPE_CHECKING:
+    from ._results._declared import Declared
     from ._values._files import File
 
 R = TypeVar("R")
@@ -50,7 +51,7 @@ class Result(Generic[R]):
     _index = 0
     _failure: FlowError | None = None  # the rebuilt exception, or the error that ended a callback's wait
     _callbacks: tuple[tuple[Callable[[Any], object], Listener], ...] = ()
-    _convert: Callable[[Any], Any] | None = None  # turns the value into a task's return type
+    _declared: Declared | None = None  # set if the caller knows the function
 
     def __init__(self, id: str = "", *, key: str | None = None, socket: str | Callable[..., Any] | None = None, network: _client.Network | None = None) -> None:
         if key is not None and id or key is None and socket is not None:
@@ -159,8 +160,7 @@ class Result(Generic[R]):
             raise error
         call = self._call
         assert call is not None
-        value = _encoding.decode(call.get("result", "null"), self._group.network)
-        return cast(R, value if self._convert is None else self._convert(value))
+        return cast(R, (self._declared or _encoding).decode(call.get("result", "null"), self._group.network))
 
     result = get
 
@@ -420,8 +420,18 @@ class Result(Generic[R]):
         """
         if not isinstance(event, str):
             raise Refused(f"the first argument of answer() must be the event's name, as in answer(NAME, {event!r}); to list the event names, print result.awaits")
-        with _encoding.uploaded(value, self._group.network or _client.current()) as data:
+        with _encoding.uploaded(value, self._group.network or _client.current(), edition=self._edition) as data:
             self._answer(event, path, data=data)
+
+    def _edition(self) -> int:
+        """Returns the edition of the call's function, or of the steps that its workflow has reached."""
+
+        def sockets() -> Iterator[str]:
+            call = self._workflow()
+            steps = self._ask("Workflows/Get", {"id": call["id"], "steps": True}).get("steps", ()) if call.get("isWorkflow") else [{"socket": call.get("name")}]
+            yield from {str(step["socket"]) for step in steps if step.get("socket")}
+
+        return _editions.of_any(sockets(), self._group.network)
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:
         """Refuses an event. The part of the workflow that is waiting for the event fails with `reason`."""
@@ -452,7 +462,7 @@ class Result(Generic[R]):
         request = {"id": old["id"], **origin, "key": _client.new_key(), "sameCode": same_code}
         with contextlib.ExitStack() as uploads:
             if given is not ...:
-                request["data"] = uploads.enter_context(_encoding.uploaded(given, self._group.network or _client.current()))
+                request["data"] = uploads.enter_context(_encoding.uploaded(given, self._group.network or _client.current(), edition=self._edition))
             sent = self._ask("Workflows/Rerun", request)
         if sent.get("warning"):
             warnings.warn(sent["warning"], stacklevel=2)

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 from . import _hints
 from ._background import _mux, _outbox
 from ._calls import _children, _dispatch
-from ._transport import _client, _encoding
+from ._results._declared import Declared
+from ._transport import _client, _editions, _encoding
 from ._values import _time
 from .errors import FlowError, Refused
 from .result import Result
@@ -75,7 +76,7 @@ class Socket(Sockets, Generic[P, R]):
     """
 
     _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
-    _convert: Callable[[Any], Any] | None = None  # set for the methods of a task
+    _declared: Declared | None = None
 
     @overload
     def __init__(self: Socket[P, R], function: Callable[P, Coroutine[Any, Any, R]]) -> None: ...
@@ -96,6 +97,19 @@ class Socket(Sockets, Generic[P, R]):
             self.name = f"{function.__module__}.{function.__qualname__}"
         self._options: dict[str, Any] = {}
         self._policy: dict[str, Any] = {}  # under the names that a step uses
+        if not isinstance(function, str):
+            self._declare(function)
+
+    def _declare(self, function: Callable[..., Any], *, method: bool = False, is_task: bool = False) -> None:
+        if getattr(function, "__annotations__", None) or hasattr(function, "__wrapped__"):
+            self._declared = Declared(self.name, function, method=method, is_task=is_task)
+
+    def _edition(self) -> int:
+        return _editions.of(self.name, patience=self._enqueue_timeout)
+
+    def _check(self, a: Sequence[Any], k: Mapping[str, Any]) -> None:
+        if self._declared is not None:
+            self._declared.check(a, k)
 
     def run(self, *a: P.args, **k: P.kwargs) -> R:
         """Calls the function, waits, and returns its value or raises its exception."""
@@ -138,11 +152,12 @@ class Socket(Sockets, Generic[P, R]):
 
     def _request(self, a: Sequence[Any], k: Mapping[str, Any]) -> tuple[dict[str, Any], str | None]:
         """Returns the fields of a request, and its data."""
+        self._check(a, k)
         request = self._fields()
         if not (a and k):
-            return request, _encoding.encode(k or a, "an argument", request)
-        request["positional"] = [_encoding.encode(v, request=request) for v in a]
-        request["named"] = {name: _encoding.encode(v, request=request) for name, v in k.items()}
+            return request, _encoding.encode(k or a, "an argument", request, edition=self._edition)
+        request["positional"] = [_encoding.encode(v, request=request, edition=self._edition) for v in a]
+        request["named"] = {name: _encoding.encode(v, request=request, edition=self._edition) for name, v in k.items()}
         if len(k) > 1:
             request["order"] = list(k)
         return request, None
@@ -155,8 +170,8 @@ class Socket(Sockets, Generic[P, R]):
         return request
 
     def _typed(self, result: Result[Any]) -> Result[R]:
-        if self._convert is not None:
-            result._convert = self._convert
+        if self._declared is not None:
+            result._declared = self._declared
         return result
 
     @_hints.advises(_hints.FOR_SOCKET_OPTIONS)
@@ -268,7 +283,8 @@ class Socket(Sockets, Generic[P, R]):
         """Sends one call for each element, in one batch. Calls with uploads cannot be batched."""
         request, data = self._fields(), []
         for element in elements:
-            data.append(_encoding.encode([element], "an argument", request))
+            self._check([element], {})
+            data.append(_encoding.encode([element], "an argument", request, edition=self._edition))
             if _encoding.UPLOADS in request:
                 return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]
         return [self._typed(result) for result in _dispatch.submit_all(request, data)]
@@ -278,6 +294,7 @@ class Socket(Sockets, Generic[P, R]):
     def step(self, *a: Any, **k: Any) -> Tree[R]:
         """Returns a workflow step that calls the function with the step's input, followed by these arguments."""
         self._refuse_as_part()
+        self._check((), k)  # the positions depend on whether the step gets an input
         return Tree(with_expressions(self._step(a, k)), self._enqueue_timeout)
 
     def _refuse_as_part(self) -> None:
@@ -304,6 +321,7 @@ class Socket(Sockets, Generic[P, R]):
 
     def step_without_input(self, *a: P.args, **k: P.kwargs) -> Tree[R]:
         """Returns a workflow step that calls the function with only these arguments."""
+        self._check(a, {})
         tree: Tree[R] = self.step(*a, **k)
         return Tree({**tree.document, "input": False})
 
@@ -322,7 +340,9 @@ class Socket(Sockets, Generic[P, R]):
         if "priority" in self._options:
             fields["priority"] = self._options["priority"]
         if over is not None:
-            fields["over"] = list_of(over)
+            fields["over"] = elements = list_of(over)
+            for element in elements if self._declared is not None and isinstance(elements, list) else ():
+                self._check([element], {})
         if concurrency is not None:
             fields["concurrency"] = concurrency
         if errors is not None:
@@ -340,8 +360,10 @@ class Socket(Sockets, Generic[P, R]):
 class MethodSocket(Socket):  # type: ignore[type-arg]
     """The socket of an actor's method, which passes the actor's ID as the first argument."""
 
-    def __init__(self, name: str, actor_id: str | int) -> None:
+    def __init__(self, name: str, actor_id: str | int, function: Callable[..., Any] | None = None) -> None:
         super().__init__(name)
+        if function is not None:
+            self._declare(function, method=True)
         self._actor_id = actor_id
         _outbox.ACTOR_CLASSES.add(name.rpartition(".")[0])
 
@@ -349,10 +371,11 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
         return super()._request((self._actor_id, *a), k)
 
     def _submit_all(self, elements: list[Any]) -> list[Result[Any]]:
-        return [_dispatch.submit(*self._request([element], {}), force=True) for element in elements]
+        return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]
 
     def step_without_input(self, *a: Any, **k: Any) -> Tree[Any]:
         self._refuse_as_part()
+        self._check((self._actor_id, *a), k)
         return Tree({**with_expressions(self._step((self._actor_id, *a), k)), "input": False})
 
     def step(self, *a: Any, **k: Any) -> Tree[Any]:

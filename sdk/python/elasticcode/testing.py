@@ -26,7 +26,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Callable
 
-from ._testing import _attempts, _check, _faults, _turns, _workflows
+from ._testing import _attempts, _check, _faults, _project, _turns, _workflows
 from ._testing._failures import Stalled
 from ._testing._local_calls import Scheduler, kind_of
 from ._testing._node import Node, node
@@ -49,6 +49,7 @@ class Local(_client.Here):
     ) -> None:
         super().__init__()
         self.functions, self.events = functions, events
+        self.edition = _project.edition(each.function if isinstance(each, Method) else each for each in functions.values())
         self._keyed: dict[str, tuple[list[Any], LocalCall]] = {}  # requests and their calls by key
         self._turns: dict[str, threading.RLock] = {}  # serializes threads that send the same key
         self._scheduler = Scheduler(functions, events, _run, plan, settings or {})

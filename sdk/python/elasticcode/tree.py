@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from . import _hints
 from ._calls import _children, _dispatch, _input
 from ._durable import _scope
-from ._transport import _client, _encoding
+from ._transport import _client, _editions, _encoding
 from ._values import _time
 from .errors import Refused, remote_error
 from .result import Result
@@ -176,14 +176,17 @@ class Tree(Generic[R]):
         if len(given) > 1:
             raise Refused(f"a workflow takes one value as its input, but got {len(given)}; pass the values as a list")
         request: dict[str, Any] = {}
-        request["workflow"] = _encoding.encode(self.document, "the workflow", request)
+        request["workflow"] = _encoding.encode(self.document, "the workflow", request, edition=self._edition)
         if key:
             request["key"] = str(key)
         if not given:
             return request, None
-        data = _encoding.encode(given[0], request=request)
+        data = _encoding.encode(given[0], request=request, edition=self._edition)
         _warn_unless_used(self.document)
         return request, data
+
+    def _edition(self) -> int:
+        return _editions.of_any(_input.sockets(self.document))
 
     def with_input(self, value: Any) -> Tree[R]:
         """Returns a copy of this tree that has `value` as the input of its first part.

@@ -12,7 +12,7 @@ from typing import Any, Optional, Union
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from elasticcode import Socket, task, testing  # noqa: E402
-from elasticcode._values._convert import convert  # noqa: E402
+from elasticcode._values._edition1 import convert  # noqa: E402
 
 
 class Size(Enum):

@@ -15,6 +15,7 @@ appender: Callable[[], Any]  # returns the running call's appends.Appender, for 
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
 blobs: dict[int, object] = {}  # see elasticcode._values._tags
+registered: dict[type, Any] = {}  # see elasticcode._values._registry
 batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files
 
 # The package elasticcode sets this hook when a function first submits a call. It waits until the running call's

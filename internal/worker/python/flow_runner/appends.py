@@ -21,6 +21,7 @@ class Appender:
     def __init__(self, runner: Any, seq: int):
         self.runner, self.seq = runner, seq
         self.generator = False
+        self.types: Any = None  # those of the function, in edition 2
         self.latest = self.pending = b""  # checkpoints: the newest, and the one that waits for the next item
         self.frames = self.size = 0  # since the last wait
         self.closed = False
@@ -52,6 +53,8 @@ class Appender:
 
     def item(self, value: Any) -> bool:
         """Sends an item with the pending checkpoint, and reports whether the caller must wait for the node."""
+        if self.types is not None:
+            self.types.check_item(value)
         item = self.encode(value, "item")
         checkpoint, self.pending = self.pending, b""
         return self.append(item, checkpoint)

@@ -9,6 +9,8 @@ import json
 import linecache
 import sys
 
+from .bundled._values import _edition
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import ModuleType
@@ -26,7 +28,12 @@ class Function:
         self.file: str | None = None  # of a durable function's source code, once it is needed
         self.declared = function  # without an app's hooks
         self.binary = getattr(function, "__binary__", False) is True
-        self.forms: Any = None  # a _codec.Forms, once it is needed
+        self.forms: Any = None  # a _forms.Forms, once it is needed
+        self.types: Any = None  # a _declarations.Declaration, in edition 2
+        if _edition.own() == 2:
+            from .bundled._values._declarations import declaration  # slow to import
+
+            self.types = declaration(function, actor is not None)
         self.routes: tuple[str, ...] = ()
         self.strings: list[tuple[int, str]] = []  # position and name of the parameters that are declared as strings
         try:
@@ -37,7 +44,7 @@ class Function:
             return
         named = (inspect.Parameter.KEYWORD_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
         self.routes = tuple(n for n in ("plugs", "output") if n in parameters and parameters[n].kind in named)
-        if not hasattr(function, "__wrapped__"):  # a decorator can shift the arguments
+        if self.types is None and not hasattr(function, "__wrapped__"):  # a decorator can shift the arguments
             self.strings = [(sys.maxsize if p.kind == p.KEYWORD_ONLY else at, p.name) for at, p in enumerate(parameters.values())
                             if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD) and str(p.annotation) in STRING]
 
@@ -69,7 +76,7 @@ class Function:
             return hasattr(hint, "__dataclass_fields__") or hasattr(hint, "parse_obj") or any(map(is_model, typing.get_args(hint)))
 
         try:
-            if not str(error).startswith("'dict' object has no attribute") or hasattr(self.function, "__wrapped__"):
+            if not str(error).startswith("'dict' object has no attribute") or self.types is not None or hasattr(self.function, "__wrapped__"):
                 return
             names = [name for name, hint in typing.get_type_hints(self.function).items() if name != "return" and is_model(hint)]
         except Exception:  # an annotation names what only type checkers import

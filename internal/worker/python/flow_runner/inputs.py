@@ -7,8 +7,9 @@ import os
 import shutil
 from weakref import WeakSet
 
-from .bundled._values._codec import Forms, revive
+from .bundled._values._codec import revive
 from .bundled._values._files import Source
+from .bundled._values._forms import Forms
 from .bundled._values._tags import BLOB
 
 TYPE_CHECKING = False
@@ -66,10 +67,17 @@ def remote() -> Source:
 
 
 def revive_arguments(values: list, function: Function, directory: str) -> list:
-    """Decodes the tags in a list of positional arguments that ends with a dict of the named ones."""
+    """Decodes the tags in a list of positional arguments that ends with a dict of the named ones.
+
+    In edition 2, all blobs become references, which the function's types then load.
+    """
     if function.forms is None:
         function.forms = Forms(function.declared)
     # The node does not fetch a Blob. If its file exists, it belongs to another call and can vanish at any time.
     fetched, unfetched = Fetched(directory), Fetched("")
-    positional, named = function.forms.apply(values[:-1], values[-1], lambda value, form: revive(value, unfetched if form == "Blob" else fetched, form))
+
+    def revive_one(value: Any, form: str) -> Any:
+        return revive(value, unfetched if form == "Blob" else fetched, form if function.types is None else "Blob")
+
+    positional, named = function.forms.apply(values[:-1], values[-1], revive_one)
     return [*positional, named]

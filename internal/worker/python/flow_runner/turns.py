@@ -107,18 +107,19 @@ def program_of(attempt: Attempt) -> Program:
         raise Stall("missing_code", "turn %d: %s" % (attempt.context["turn"]["number"], error)) from None
     runner, kind = attempt.runner, attempt.kind
     decoded = [[*attempt.positional, attempt.context]]
-    text = attempt.text if function.strings or runner.hello.get("checked") else b""
+    text = attempt.text if function.strings or function.types or runner.hello.get("checked") else b""
+    revive = attempt.revive_arguments if attempt.has_tags else None
 
     def load() -> tuple[list, dict[str, Any], dict[str, Any] | None]:
         *values, context = decoded.pop() if decoded else loads(text.decode())
-        positional, named = arguments(function, kind, values, text)
+        positional, named = arguments(function, kind, values, text, revive)
         return positional, named, context.get("state")
 
     if function.file is None:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes)
+    return Program(function.function, function.file, load, encode, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result)
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:

@@ -91,7 +91,7 @@ class Child(Result[R]):
             raise error
         assert self._request.outcome is not None
         value = self._request.outcome.get("value")
-        return cast(R, value if self._convert is None else self._convert(value))
+        return cast(R, value if self._declared is None else self._declared.convert(value))
 
     def exception(self, timeout: float | str | None = None) -> FlowError | None:
         execution, outcome = self._execution(), self._request.outcome

@@ -1,7 +1,8 @@
-"""Determines whether any part of a workflow uses its input, like messages/tree/input.go."""
+"""Determines which parts of a workflow can receive its input, like messages/tree/input.go."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 
@@ -30,3 +31,13 @@ def is_used(part: dict[str, Any] | str) -> bool:
     if "parallel" in part or "funnel" in part:
         return any(map(is_used, part["parallel" if "parallel" in part else "funnel"]))
     return "over" not in part and "segment" not in part
+
+
+def sockets(part: dict[str, Any] | str) -> Iterator[str]:
+    """Yields the sockets that a part calls."""
+    if isinstance(part, str):
+        yield part
+        return
+    members = [member for key in ("pipeline", "parallel", "funnel") for member in part.get(key, ())] + [branch["then"] for branch in part.get("switch", ())]
+    for member in members + [part[key] for key in ("run", "map", "segment", "target", "else", "or_else", "on_error") if key in part]:
+        yield from sockets(member)

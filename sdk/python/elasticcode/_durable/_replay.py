@@ -60,6 +60,7 @@ class Program(NamedTuple):
     actor: type | None = None
     actor_id: str = ""
     routes: tuple[str, ...] = ()  # its parameters plugs and output, if it has them
+    check: Callable[[Any], None] | None = None  # rejects a result that does not fit its annotation
 
 
 class Ending(NamedTuple):
@@ -435,6 +436,8 @@ class Execution(Transaction):
         of_actor = self.actor_changes(state)
         if self._continuation is None:
             check_result(self._value)
+            if self.program.check is not None:
+                self.program.check(self._value)
             result = self.program.encode(self._value, "result")
             return Ending("finished", _object(members + of_actor), result)
         if not isinstance(self._value, Continuation):

@@ -7,13 +7,16 @@ from __future__ import annotations
 
 import json
 
-from .._values import _tags
+from .._values import _edition, _tags
+from .._values._rejection import Rejected as Rejected
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping
     from types import ModuleType
     from typing import Any, Callable
+
+    from .._values._declarations import State
 
     Encode = Callable[[Any, str], bytes]  # returns a value's JSON, or raises an error that uses the given name
 
@@ -23,14 +26,6 @@ MAX_REQUESTS = 256  # of a turn or a plain method
 MAX_VALUE = 64 << 20  # bytes
 
 dumps = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
-
-
-class Rejected(Exception):
-    """An attempt cannot commit. `type` is the type of its failure."""
-
-    def __init__(self, message: str, type: str = "bad_result") -> None:
-        super().__init__(message)
-        self.type = type
 
 
 def loads(text: str) -> Any:
@@ -158,14 +153,26 @@ class Activation:
         transaction.constructing = False
         if not hasattr(self.instance, "__dict__"):
             raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
-        self._encode = encode
-        defaults = self._public()
+        self._encode, self._durable = encode, transaction.durable
+        self._declared: State | None = None
+        if _edition.own() == 2:
+            from .._values._declarations import state_of  # slow to import
+
+            self._declared = state_of(transaction.actor)
+        defaults = self._checked()
         self._names = defaults.keys()
         self._defaults = self.state = encode(defaults, "state")
         self._has_initial = False  # the stored state lacks an attribute that the constructor has set
 
     def _public(self) -> dict[str, Any]:
         return {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
+
+    def _checked(self) -> dict[str, Any]:
+        """Returns the public attributes, unless one of them would not be loaded as it is."""
+        state = self._public()
+        if self._declared is not None:
+            self._declared.check(state, self._durable)
+        return state
 
     def load(self, stored: dict[str, Any] | None, known: bool = False) -> None:
         """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
@@ -177,6 +184,8 @@ class Activation:
             stored = loads(self._defaults.decode())
         elif self._has_initial:
             stored, known = {**loads(self._defaults.decode()), **stored}, False
+        if self._declared is not None:
+            stored = self._declared.read(stored, self._durable)
         attributes = vars(self.instance)
         for name in [*attributes]:
             if name[:1] != "_":
@@ -192,7 +201,7 @@ class Activation:
 
         With initial, values from the constructor count as a change until they are stored, if they fit in a state.
         """
-        state = self._encode(self._public(), "state")
+        state = self._encode(self._checked(), "state")
         if state == self.state and not (initial and self._has_initial and len(state) <= MAX_STATE):
             return None
         self.state = bounded(state, "state")

@@ -49,6 +49,7 @@ def batched(*, size: int = 32, wait: float | str | timedelta = "10ms") -> Callab
                 thread.batcher = _Batcher(function, size, delay)
             return await thread.batcher.add(item)
 
+        vars(call)["__batched__"] = True  # the annotations describe lists of what a caller passes and receives
         return call
 
     return decorate

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Callable, cast, overload
 
 from .. import _settings
 from .._settings_table import DURABLE, TASK
+from .._values import _edition
 from ..call import execution, task
 
 if TYPE_CHECKING:
@@ -56,4 +57,4 @@ def continue_as_new(*args: Any, **named: Any) -> R:  # type: ignore[type-var]
     """
     from .._transport._encoding import encode  # slow to import
 
-    return cast("R", execution("continue_as_new()").continue_as_new(encode([*args, named], "an argument", {})))
+    return cast("R", execution("continue_as_new()").continue_as_new(encode([*args, named], "an argument", {}, edition=_edition.own)))

@@ -55,4 +55,5 @@ class Items:
         if not self._ready:
             raise self._result.exception() or end
         self.offset += 1
-        return _encoding.decode(self._ready.popleft())
+        text, declared = self._ready.popleft(), self._result._declared
+        return _encoding.decode(text) if declared is None else declared.decode(text, self._result._group.network, "item")

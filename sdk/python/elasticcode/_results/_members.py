@@ -66,7 +66,7 @@ class Members:
                 return [(int(m.get("index", 0)), _encoding.decode(m["result"], result._group.network)) for m in answer.get("members", ())], False
         if result.exception() is not None:
             return (result._call or {}).get("members", []), True  # set by testing.local
-        if self._known and result._convert is None and _tags.STORED in (text := (result._call or {}).get("result", "")):  # downloads each member only once
+        if self._known and result._declared is None and _tags.STORED in (text := (result._call or {}).get("result", "")):  # downloads each member only once
             known = int.from_bytes(self._known, "little")
             return [(i, _encoding.decode(json.dumps(member), result._group.network)) for i, member in enumerate(json.loads(text)) if not known >> i & 1], True
         value = result.get()

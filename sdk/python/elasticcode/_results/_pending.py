@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
-from typing import Any, Callable, Protocol
+from typing import Any, Protocol
 
 from .._background._group import Group
 from ..errors import FlowError
+from ._declared import Declared
 
 
 class Pending(Protocol):
     """A call or workflow whose outcome may not be known yet. Result documents these members."""
 
     _group: Group
-    _convert: Callable[[Any], Any] | None
+    _declared: Declared | None
 
     @property
     def id(self) -> str: ...

@@ -54,6 +54,7 @@ class _Appender:
             self._add(item)
 
     def _add(self, item: Any) -> None:
+        _signature.types(self._call.function).check_item(item)
         self._call.items.append(bounded(encode(item, "item"), "item").decode())
         self._call.checkpoint = self._checkpoint
 
@@ -72,7 +73,10 @@ def run_function(scheduler: Scheduler, call: LocalCall) -> None:
             elif inspect.isasyncgen(value) and is_generator(function):
                 value = appender.drain_async(value)
         value = _awaited(value, attempt, function)
-        return _document(value, call) if isinstance(value, Tree) else encode(value, "result", function)
+        if isinstance(value, Tree):
+            return _document(value, call)
+        _signature.types(function).check_result(value)
+        return encode(value, "result", function)
 
     returned = _attempt(scheduler, call, run)
     if isinstance(returned, bytes):
@@ -103,9 +107,10 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         activation.load(_encoding.decode(state) if state else None)
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
-            value = _signature.call(method.function, [activation.instance, *positional], named)
+            value = _signature.call(method.function, [activation.instance, *positional], named, method=True)
         value = _awaited(value, attempt, method.function)
         check_result(value)
+        _signature.types(method.function, method=True).check_result(value)
         result = encode(value, "result", method.function)
         readonly = is_readonly(method)
         return activation, result, transaction.commit(None if transaction.deleted else activation.changed(initial=not readonly), readonly)

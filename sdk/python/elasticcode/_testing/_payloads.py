@@ -8,7 +8,7 @@ from typing import Any, Callable
 
 from .._durable._transaction import Rejected
 from .._transport import _encoding
-from .._values import _codec
+from .._values import _codec, _edition
 from ..errors import Refused
 from . import _check, _signature
 from ._sockets import is_durable
@@ -22,14 +22,16 @@ class Refusal(str):
 
 def encode(value: Any, what: str, function: Any = None) -> bytes:
     """Returns a value's JSON, or rejects it as a worker would."""
+    edition = _edition.own()
     try:
         if what != "result":
-            text = _encoding.encode(value, "the " + what)
+            text = _encoding.encode(value, "the " + what, edition=edition)
         elif is_durable(function):
-            text = _encoding.encode(value, "the result", {_encoding.UPLOADS: _codec.Encoder(_codec.IN_DURABLE)}, hasattr(function, "__binary__"))
+            text = _encoding.encode(value, "the result", {_encoding.UPLOADS: _codec.Encoder(_codec.IN_DURABLE)}, hasattr(function, "__binary__"), edition)
         else:
             text = _signature.stored(value, "the result", function)
-        _check.check_string_keys(value)
+        if edition != 2:
+            _check.check_string_keys(value)
     except Refused as refusal:
         raise Rejected(str(refusal).replace("the result", "the " + what, 1)) from None
     return text.encode()

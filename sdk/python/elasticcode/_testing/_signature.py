@@ -7,7 +7,10 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from .._transport import _client, _encoding
-from .._values import _codec
+from .._values import _edition
+from .._values._declarations import Declaration, declaration
+from .._values._forms import Forms
+from .._values._types import Reading
 
 
 def _signature(function: Callable[..., Any]) -> inspect.Signature | None:
@@ -44,7 +47,7 @@ def misfit(function: Callable[..., Any], socket: str, args: list[Any], named: Ma
 
 def stored(value: Any, what: str = "the argument", function: object = None) -> str:
     """Returns a value as JSON, and stores its blobs in this process. function is the one that returned the value."""
-    with _encoding.uploaded(value, _client.Here(), what, getattr(function, "__binary__", False) is True) as text:
+    with _encoding.uploaded(value, _client.Here(), what, getattr(function, "__binary__", False) is True, _edition.own) as text:
         return text
 
 
@@ -52,9 +55,22 @@ def _in_form(value: Any, form: str) -> Any:
     return _encoding.decode(stored(value), form=form) if form else value
 
 
-def call(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any]) -> Any:
+def types(function: Callable[..., Any], method: bool = False) -> Declaration:
+    """Returns the types that a worker would apply to a function. Edition 1 has none."""
+    return declaration(function if _edition.own() == 2 else _undeclared, method)
+
+
+def _undeclared(*args: Any, **named: Any) -> Any: ...
+
+
+def read_arguments(function: Callable[..., Any], args: list[Any], named: dict[str, Any], *, method: bool, durable: bool = False) -> tuple[list[Any], dict[str, Any]]:
+    """Returns the declared values of decoded arguments. A method's first argument is the instance or a placeholder."""
+    return types(function, method).read_arguments(args, named, Reading(durable=durable))
+
+
+def call(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any], method: bool = False) -> Any:
     """Calls a function, with the dicts plugs and output if it takes them."""
-    args, named = _codec.Forms(function).apply(args, dict(named), _in_form)
+    args, named = read_arguments(function, *Forms(function).apply(args, dict(named), _in_form), method=method)
     takes = _signature(function)
     if takes is None or not _of_worker(takes):
         return function(*args, **named)

@@ -25,14 +25,26 @@ from ._threads import outside_loop
 
 def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
     function, args, state = getattr(call.function, "function", call.function), call.args, scheduler.states.get(call.key) if call.key else None
+    method = call.key is not None
 
     def load() -> tuple[list[Any], Json, Json | None]:
         *positional, named = _codec.loads(args)
-        return positional, named, _encoding.decode(state) if state else None
+        positional, named = _signature.read_arguments(function, [None] * method + positional, named, method=method, durable=True)
+        return positional[method:], named, _encoding.decode(state) if state else None
 
     file = inspect.unwrap(function).__code__.co_filename
     actor, actor_id = (call.function.cls, call.key[1]) if call.key else (None, "")
-    program = Program(function, file, load, lambda value, what: encode(value, what, function), _muted, actor, actor_id, tuple(_signature.routes(function)))
+    program = Program(
+        function,
+        file,
+        load,
+        lambda value, what: encode(value, what, function),
+        _muted,
+        actor,
+        actor_id,
+        tuple(_signature.routes(function)),
+        _signature.types(function, method).check_result,
+    )
     seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
     return CheckedExecution(program, seed, VERSION)
 

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urljoin
 
+from .._values import _edition
 from ..errors import Denied, FlowError, Full, Gone, NotFound, Refused, Timeout, Unreachable
 from . import _credentials, _discovery
 from ._http import READ_SIZE, Response, Route
@@ -159,6 +160,8 @@ NEXT_TIMER = "Local/NextTimer"  # a method of testing.local: lets time pass unti
 class Here(Network):
     """An in-process network, as used by elasticcode.testing."""
 
+    edition = 1  # of the code that it runs
+
     def __init__(self) -> None:
         self.addresses, self._endpoints = [], {}
 
@@ -178,7 +181,7 @@ def is_legacy(network: Network) -> bool:
 
 
 class Unsupported(FlowError):
-    """The node does not have Tasks/Send and Tasks/Wait. is_legacy() is now true."""
+    """The node does not have a method. If that is Tasks/Send or Tasks/Wait, is_legacy() is now true."""
 
 
 class Request:
@@ -290,6 +293,8 @@ class Request:
             return answer
         if 300 <= status < 400:
             return self._redirect(status, response.headers.get("location", ""))
+        if status in (404, 501) and self.method == "Tasks/GetEdition" and not (isinstance(answer, dict) and answer.get("code") == "not_found"):
+            raise Unsupported(f"the node at {url} does not support the API method {self.method}")
         if status in (404, 501) and self.method in ("Tasks/Send", "Tasks/Wait"):
             self.network._legacy_until = time.monotonic() + _LEGACY_TIMEOUT
             raise Unsupported(f"the node at {url} does not support the API method {self.method}")
@@ -428,6 +433,7 @@ def use(network: Network | None) -> Network | None:
     """Replaces the current network, and returns the previous one."""
     global _network
     before, _network = _network, network
+    _edition.use(network.edition if isinstance(network, Here) else 0)
     return before
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 import os
 import re
@@ -15,7 +14,7 @@ from ._tags import BLOB, DIRECTORY, FLOAT, PREFIX, STORED, is_blob, is_data
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator, Sequence
-    from typing import Any, Callable
+    from typing import Any
 
     from ._files import Handle
 
@@ -28,7 +27,6 @@ ONLY_INLINE = "files and large binary values are allowed only in the arguments a
 IN_DURABLE = "a durable function cannot create a stored blob (a file or large binary value); create it in a task that the function calls"
 
 _HANDLE_KEYS = {BLOB, "type", "size", "name"}
-_CONTAINERS = {"class", "None", "NoneType", "Optional", "Union", "list", "List", "Sequence"}  # words of an annotation
 
 
 class Content:
@@ -192,33 +190,3 @@ def _is_inline(tag: Any) -> bool:
 def loads(text: str) -> Any:
     """Decodes JSON and its tags. Stored blobs can be passed on, but not read."""
     return revive(json.loads(text), Source(), "lazy") if PREFIX in text else json.loads(text)
-
-
-class Forms:
-    """The types in which a function's parameters receive blobs, according to their annotations."""
-
-    def __init__(self, function: Callable[..., Any]) -> None:
-        self._forms: dict[int | str, str] = {}
-        self._other_positional = self._other_named = ""
-        try:
-            parameters = inspect.signature(function).parameters.values()
-        except (TypeError, ValueError):
-            return
-        for position, parameter in enumerate(parameters):
-            words = {word.rpartition(".")[2] for word in re.findall(r"[\w.]+", str(parameter.annotation))} - _CONTAINERS
-            form = words.pop() if words in ({"Blob"}, {"File"}, {"bytes"}) else ""
-            if parameter.kind is parameter.VAR_POSITIONAL:
-                self._other_positional = form
-            elif parameter.kind is parameter.VAR_KEYWORD:
-                self._other_named = form
-            else:
-                self._forms[parameter.name] = form
-                if parameter.kind is not parameter.KEYWORD_ONLY:
-                    self._forms[position] = form
-
-    def apply(self, positional: list[Any], named: dict[str, Any], convert: Callable[[Any, str], Any]) -> tuple[list[Any], dict[str, Any]]:
-        """Returns the arguments after calling convert with each one and its form."""
-        return (
-            [convert(value, self._forms.get(position, self._other_positional)) for position, value in enumerate(positional)],
-            {name: convert(value, self._forms.get(name, self._other_named)) for name, value in named.items()},
-        )

@@ -1,4 +1,7 @@
-"""Conversion of arguments and results to their annotated types, for @task."""
+"""The conversions of edition 1: arguments with convert=True, and the results of a task's methods.
+
+Released programs depend on what these functions leave unconverted, so they must not learn new annotations.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +18,8 @@ from pathlib import PurePath
 from typing import Any, Callable
 from uuid import UUID
 
+from . import _edition
+
 _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
 # Annotations are resolved at the first call, when the module has defined all their names.
 _hints = functools.lru_cache(maxsize=1024)(typing.get_type_hints)
@@ -24,6 +29,8 @@ def converting(function: Callable[..., Any]) -> Callable[..., Any]:
     signature = inspect.signature(function)
 
     def call(*args: Any, **named: Any) -> Any:
+        if _edition.own() == 2:
+            return function(*args, **named)
         bound, hints = signature.bind(*args, **named), _hints(function)
         for name, value in bound.arguments.items():
             kind, hint = signature.parameters[name].kind, hints.get(name)
@@ -100,9 +107,12 @@ def _first_that_fits(value: Any, hints: tuple[Any, ...], place: str) -> Any:
 
 
 def _instance(cls: Any, value: Any) -> Any:
-    validate = getattr(cls, "model_validate", None) or getattr(cls, "parse_obj", None)  # pydantic 2, and 1
-    if validate is not None:
-        return validate(value)
+    if hasattr(cls, "model_validate"):
+        from ._models import by_name  # slow to import
+
+        return cls.model_validate(value, **by_name(cls))  # a worker writes the names of fields, not their aliases
+    if hasattr(cls, "parse_obj"):  # pydantic 1
+        return cls.parse_obj(value)
     if hasattr(cls, "__dataclass_fields__"):
         if not isinstance(value, dict):
             raise TypeError(f"expected a dict of the dataclass's fields, got {type(value).__name__}")
