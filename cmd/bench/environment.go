@@ -92,11 +92,18 @@ func buildEnvironment(ctx context.Context, config source.Config, repository, scr
 }
 
 func commitEmptyModule(ctx context.Context, dir string) error {
+	return commitFiles(ctx, dir, map[string]string{"tasks.py": ""})
+}
+
+// commitFiles creates a repository with files, which are given by name.
+func commitFiles(ctx context.Context, dir string, files map[string]string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "tasks.py"), nil, 0o600); err != nil {
-		return err
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			return err
+		}
 	}
 	for _, args := range [][]string{{"init", "-q"}, {"add", "."}, {"-c", "user.name=bench", "-c", "user.email=bench@localhost", "commit", "-qm", "Add tasks"}} {
 		if out, err := exec.CommandContext(ctx, "git", append([]string{"-C", dir}, args...)...).CombinedOutput(); err != nil {

@@ -64,7 +64,7 @@ func pythonOptions(ctx context.Context, o options, dir string, r *Report) error 
 	runs := make([][]spellingRun, len(spellings))
 	for turn := range optionRounds * len(spellings) {
 		i := (turn + turn/len(spellings)) % len(spellings) // each round starts with another spelling
-		run, err := runSpelling(ctx, w, o.sdk, spellings[i].submit, o.submitted)
+		run, err := runSpelling(ctx, w, o.sdk, socketAdd, spellings[i].submit, o.submitted)
 		if err != nil {
 			return fmt.Errorf("measure %s: %w", spellings[i].name, err)
 		}
@@ -86,8 +86,8 @@ func pythonOptions(ctx context.Context, o options, dir string, r *Report) error 
 	return nil
 }
 
-func runSpelling(ctx context.Context, w *network, sdk, submit string, count int) (run spellingRun, err error) {
-	out, err := runPython(ctx, w, sdk, pythonSpelling, socketAdd, fmt.Sprint(count), submit)
+func runSpelling(ctx context.Context, w *network, sdk, socket, submit string, count int) (run spellingRun, err error) {
+	out, err := runPython(ctx, w, sdk, pythonSpelling, socket, fmt.Sprint(count), submit)
 	if err != nil {
 		return run, err
 	}
