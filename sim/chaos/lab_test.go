@@ -19,8 +19,9 @@ const (
 	// gone is how long processes may live after what they belong to has died,
 	// and how long slots of a dead node may take to be elsewhere.
 	gone = 5 * time.Second
-	// soon is how long anything else may take.
-	soon = time.Minute
+	// soon is how long anything else may take. On a busy machine, building an
+	// environment on three nodes takes more than a minute.
+	soon = 3 * time.Minute
 )
 
 // drill marks a test of long faults or large sizes, which runs in `make long`.
