@@ -3,11 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,10 +22,15 @@ func newTaskCode(c *cli) *cobra.Command {
 		Long: `Override a task's function with new source code. Use --remove to restore the function
 from the repository. With neither new code nor --remove, print the code that is running.
 
-The code must be one function with the task's name, in the module's language. It can use
-anything that the module defines. With --mixin, the code is added to the module as a new
-function. This creates the task PROCESSOR.FUNCTION, which needs a socket before you can
-call it.
+TASK is the name of a task, or of a socket that calls it. The code must be one function with
+the same name as the old one, in the same language. For a Python actor, it is one method,
+without its class. It can use anything that the function's module defines.
+
+In an app, code without a decorator keeps the settings of the old function. A Celery task
+always keeps its decorators.
+
+With --mixin, the code is added to a single module as a new function. This creates the task
+PROCESSOR.FUNCTION, which needs a socket before you can call it.
 
 As with any update, the old code keeps running until the new code has started
 successfully, and running calls complete on the old code. If the processor is set to run,
@@ -79,6 +86,11 @@ flowcli task code proc1.do_this --remove`,
 		if err != nil {
 			return err
 		}
+		if !*mixin {
+			if task, err := findTask(cmd.Context(), net, name); err == nil { // an override that failed to start can be removed without a task
+				name = task.Object.Name
+			}
+		}
 		r, err := net.Update(cmd.Context(), &messages.UpdateRequest{Kind: messages.Kind_KIND_TASK, Name: name, Fields: []string{"task.code", "task.mixin"},
 			Object: &messages.Object{Kind: messages.Kind_KIND_TASK, Spec: &messages.Object_Task{Task: &messages.Task{Code: code, Mixin: *mixin}}}})
 		if err != nil {
@@ -99,6 +111,17 @@ flowcli task code proc1.do_this --remove`,
 		return c.tellSocket(cmd.Context(), r.Object, strings.TrimPrefix(name, r.Object.GetName()+"."))
 	}
 	return cmd
+}
+
+// findTask returns a task by its own name, or by the name of a socket that calls it.
+func findTask(ctx context.Context, net *client.Client, name string) (*messages.ObjectResponse, error) {
+	task, err := net.Get(ctx, messages.Kind_KIND_TASK, name)
+	if errors.Is(err, messages.NotFound) {
+		if socket, missing := net.Get(ctx, messages.Kind_KIND_SOCKET, name); missing == nil {
+			return net.Get(ctx, messages.Kind_KIND_TASK, socket.Object.GetSocket().GetTask())
+		}
+	}
+	return task, err
 }
 
 // tellSocket says how a function gets the socket that it lacks, in the queue that the
@@ -122,7 +145,7 @@ func (c *cli) showCode(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	found, err := net.Get(cmd.Context(), messages.Kind_KIND_TASK, name)
+	found, err := findTask(cmd.Context(), net, name)
 	if err != nil {
 		return err
 	}
@@ -130,6 +153,10 @@ func (c *cli) showCode(cmd *cobra.Command, name string) error {
 		return c.write(objectDocument(found.Object))
 	}
 	task := found.Object.GetTask()
+	if task.GetCode()+task.GetSource() == "" {
+		c.notef("task %s has no override, and the network does not store its source code", name)
+		return nil
+	}
 	fmt.Fprintln(c.out, cmp.Or(task.GetCode(), task.GetSource()))
 	return nil
 }

@@ -17,7 +17,7 @@ func (c *cli) showVersions(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	found, err := net.Get(ctx, messages.Kind_KIND_TASK, name)
+	found, err := findTask(ctx, net, name)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (c *change) checkApp(op string, o *messages.Object) *messages.Error {
 	switch {
 	case !slices.Contains([]string{"", messages.AppPython, messages.AppDjango, messages.AppCelery, messages.AppNodeJS}, p.App):
 		return invalid("unknown kind of app %q", p.App).WithHint("use %s, %s, %s or %s", messages.AppPython, messages.AppDjango, messages.AppCelery, messages.AppNodeJS)
-	case p.App != "" && (p.BuiltinEcho || len(p.Overrides) > 0):
+	case p.App != "" && (p.BuiltinEcho || len(p.Overrides) > 0 && FeatureLevel(c) < messages.LevelProjects):
 		return invalid("an app cannot have code overrides").WithHint("commit the change to the repository")
 	case len(strings.Join(p.Env, "")) > messages.MaxEnv:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "the environment variables are too large (limit %d bytes)", messages.MaxEnv)

@@ -83,6 +83,9 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 		}
 		if FeatureLevel(c) >= messages.LevelProjects {
 			task.Edition = f.Edition
+			if processor.GetProcessor().App != "" && !f.Retired { // a manifest has no source code
+				task.Code = TextInPlace(processor, f.Name)
+			}
 		}
 		task.Gitrepo, _ = withoutCredentials(processor.GetProcessor().Gitrepo)
 		o := c.made(processor, messages.Kind_KIND_TASK, id, processor.Name+"."+f.Name)

@@ -207,6 +207,7 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		Functions []struct {
 			Name, Doc, Source string
 			Kind              string
+			Hook              bool // @on_start or @around_call
 			Webhook           *messages.Webhook
 			Settings          []struct {
 				Name, Value string
@@ -224,6 +225,9 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		return nil, "", messages.Errorf(messages.Unavailable, "read module", m.name, "%v", errors.Join(errors.New("internal error: the list of the module's functions is not valid JSON"), err))
 	}
 	for _, f := range found.Functions {
+		if f.Hook && m.table != nil { // without a table, hooks do not run and are ordinary functions
+			continue
+		}
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook}
 		for _, s := range f.Settings {
 			function.Settings = append(function.Settings, &messages.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})

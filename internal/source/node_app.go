@@ -87,6 +87,10 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 		if reason != "" {
 			return messages.Errorf(messages.Invalid, "read module", m.file, "%s", reason)
 		}
+		m.language = messages.NodeJS
+		if functions, err = l.overrideInApp(ctx, m, functions, p.GetOverrides()); err != nil {
+			return err
+		}
 		for _, f := range functions {
 			f.Name = name + "." + f.Name
 			if e.Edition == 0 && (f.Kind.Durable() || f.Kind.Method()) {
@@ -100,6 +104,9 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 			f.Source, f.Settings = "", nil
 			manifest.Functions, manifest.Sockets = append(manifest.Functions, f), append(manifest.Sockets, socket)
 		}
+	}
+	if err := checkOverridden(manifest.Functions, p.GetOverrides()); err != nil {
+		return err
 	}
 	text, err := protojson.Marshal(manifest)
 	e.Functions, e.Manifest = manifest.Functions, string(text)

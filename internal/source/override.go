@@ -2,6 +2,7 @@ package source
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -16,7 +17,11 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 		if len(o.GetCode()) > messages.MaxCode {
 			return nil, messages.Errorf(messages.Invalid, op, subject, "source code is too large: %d bytes (limit %d)", len(o.GetCode()), messages.MaxCode)
 		}
-		found, reason, err := read([]byte(o.GetCode()))
+		text := o.GetCode()
+		if class, _, method := strings.Cut(o.GetFunction(), "."); method && m.language == messages.Python {
+			text = inActor(class, text)
+		}
+		found, reason, err := read([]byte(text))
 		switch {
 		case err != nil:
 			return nil, err
@@ -39,6 +44,9 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 				WithHint("--mixin only adds new functions; omit --mixin to replace the function")
 		default:
 			put.Source = functions[at].Source
+			if put.Kind == messages.FunctionKind_FUNCTION_METHOD { // the worker marks it like the old method
+				put.Kind, put.Settings = functions[at].Kind, functions[at].Settings
+			}
 			if put.Webhook == nil && functions[at].Webhook != nil { // an override does not take a webhook offline
 				put.Webhook, put.Parameters, put.InputSchema = functions[at].Webhook, functions[at].Parameters, functions[at].InputSchema
 			}
@@ -46,6 +54,11 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 		}
 	}
 	return functions, nil
+}
+
+// inActor returns a Python module in which the source code of a method belongs to an actor.
+func inActor(class, method string) string {
+	return "@actor\nclass " + class + ":\n " + strings.ReplaceAll(method, "\n", "\n ") + "\nfrom elasticcode import actor, durable, readonly, task\n"
 }
 
 func namesOf(functions []*messages.Function) (names []string) {

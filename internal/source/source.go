@@ -148,7 +148,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 		}
 	}
 	if p.GetApp() != "" { // its workers report the functions
-		return messages.PinnedCommitIn(image, commit, nil), nil, nil
+		return messages.PinnedCommitIn(image, commit, p.GetOverrides()), nil, s.checkAppOverrides(ctx, p, found)
 	}
 	code, err := s.languageOf(ctx, reader(p), found)
 	if err != nil {

@@ -38,6 +38,14 @@ func (w *world) Inspect(_ context.Context, p *messages.Processor) (string, []*me
 	return messages.PinnedCommit(cmp.Or(p.Commit, w.Commit), p.Overrides), functions, nil
 }
 
+// Project returns a table if the repository's address contains "with-table".
+func (w *world) Project(_ context.Context, p *messages.Processor) (*messages.Project, error) {
+	if !strings.Contains(p.Gitrepo, "with-table") {
+		return nil, nil
+	}
+	return &messages.Project{File: "pyproject.toml", Module: "pyfi.processors.sample", Edition: 2}, nil
+}
+
 // Slots returns the state of a node's slots.
 func (w *world) Slots(_ context.Context, node messages.NodeID, grace time.Duration) (*messages.NodeSlots, error) {
 	if node != NodeID {

@@ -2,13 +2,13 @@
 // Runs on Node.js's module loader thread, provides the package elasticcode, and appends
 // function overrides to an ES module.
 
-let href = '';
-let tail = '';
+/** Code to append, by URL. @type {Map<string, string>} */
+let tails = new Map();
 let provided = '';
 
-/** @param {{href: string, tail: string, provided: string}} data */
+/** @param {{tails: Map<string, string>, provided: string}} data */
 exports.initialize = (data) => {
-  ({ href, tail, provided } = data);
+  ({ tails, provided } = data);
 };
 
 /** @param {string} specifier @param {object} context @param {(specifier: string, context: object) => Promise<object>} next */
@@ -24,5 +24,5 @@ exports.resolve = async (specifier, context, next) => {
 /** @param {string} url @param {object} context @param {(url: string, context: object) => Promise<{format: string, source: unknown}>} next */
 exports.load = async (url, context, next) => {
   const found = await next(url, context);
-  return tail && url === href && found.source && !found.format.startsWith('commonjs') ? { ...found, source: `${found.source}${tail}` } : found;
+  return tails.has(url) && found.source && !found.format.startsWith('commonjs') ? { ...found, source: `${found.source}${tails.get(url)}` } : found;
 };

@@ -50,16 +50,16 @@ function configureTsx(file, checkout) {
  * so they are installed only if necessary: https://nodejs.org/api/module.html#customization-hooks
  * @param {string[]} files the module, and the others of an app
  * @param {string[]} paths for tsx, a folder from which it can be imported, and the checkout
- * @param {string} tail code to append to the module
+ * @param {Map<string, string>} tails code to append, by file
  */
-async function prepare([file, ...others], [tools, checkout], tail) {
+async function prepare([file, ...others], [tools, checkout], tails) {
   if (tools) configureTsx(file, checkout); // before the thread starts, which copies the environment
   provideToRequire();
-  const data = { href: pathToFileURL(file).href, tail, provided: pathToFileURL(join(PACKAGE, 'index.mjs')).href };
-  if (tail && !Loader.register) throw new Error(`Node.js ${process.version} does not support function overrides; use 18.19, 20.6 or later`);
-  if (tail || tools || importsPackage([file, ...others])) Loader.register?.(pathToFileURL(join(__dirname, 'hooks.cjs')).href, { data });
+  const data = { tails: new Map([...tails].map(([path, tail]) => [pathToFileURL(path).href, tail])), provided: pathToFileURL(join(PACKAGE, 'index.mjs')).href };
+  if (tails.size && !Loader.register) throw new Error(`Node.js ${process.version} does not support function overrides; use 18.19, 20.6 or later`);
+  if (tails.size || tools || importsPackage([file, ...others])) Loader.register?.(pathToFileURL(join(__dirname, 'hooks.cjs')).href, { data });
   if (tools) await import(pathToFileURL(Loader.createRequire(join(tools, 'runner.cjs')).resolve('tsx')).href);
-  if (tail) appendToCommonJS(file, tail, Boolean(tools));
+  for (const [path, tail] of tails) appendToCommonJS(path, tail, Boolean(tools));
 }
 
 /** @param {string} file @param {string} tail @param {boolean} transpiled tsx reads the file, and compiles its own output */
@@ -73,9 +73,10 @@ function appendToCommonJS(file, tail, transpiled) {
     return;
   }
   const { readFileSync } = fs;
+  let appended = false; // the function stays in place, because another file's may wrap it
   fs.readFileSync = /** @type {any} */ ((/** @type {any} */ name, /** @type {any} */ options) => {
-    if (name !== file) return readFileSync(name, options);
-    fs.readFileSync = readFileSync;
+    if (appended || name !== file) return readFileSync(name, options);
+    appended = true;
     return readFileSync(name, 'utf8') + tail;
   });
 }

@@ -49,7 +49,13 @@ class Module {
 
   /** Installs the loader's hooks. It must run before process.env is replaced. @param {string} file @param {string[]} paths @param {Override[]} overrides */
   prepare(file, paths, overrides) {
-    return prepare([file, ...Object.values(this.files)], file.endsWith('ts') ? paths : [], overrides.length ? this.tail(overrides) : '');
+    /** @type {Map<string, string>} */
+    const tails = new Map();
+    for (const override of overrides) {
+      const own = this.files[override.function.replace(/\.[^.]*$/, '')] ?? file; // in an app, a name starts with its module
+      tails.set(own, (tails.get(own) ?? '') + this.tail(override));
+    }
+    return prepare([file, ...Object.values(this.files)], file.endsWith('ts') ? paths : [], tails);
   }
 
   /** @param {string} file */
@@ -59,19 +65,16 @@ class Module {
   }
 
   /**
-   * Returns code to append to the file, so that overrides have the same scope as its own functions.
+   * Returns code to append to a file, so that an override has the same scope as the file's own functions.
    * A function declaration is also replaced for its callers in the file.
-   * @param {Override[]} overrides
+   * @param {Override} override
    */
-  tail(overrides) {
+  tail({ function: full, code }) {
     Reflect.set(globalThis, Symbol.for('elasticcode.overrides'), this.overrides);
-    return overrides
-      .map(({ function: name, code }) => {
-        const put = `globalThis[Symbol.for('elasticcode.overrides')].${name}`;
-        const made = `${put} = (() => {\n${code.replace(/^export\s+(default\s+)?/m, '')}\n;return ${name}; })();`;
-        return `\n;${made}\nif (typeof ${name} === 'function') try { ${name} = ${put}; } catch {}\n`;
-      })
-      .join('');
+    const name = full.slice(full.lastIndexOf('.') + 1);
+    const put = `globalThis[Symbol.for('elasticcode.overrides')][${JSON.stringify(full)}]`;
+    const made = `${put} = (() => {\n${code.replace(/^export\s+(default\s+)?/m, '')}\n;return ${name}; })();`;
+    return `\n;${made}\nif (typeof ${name} === 'function') try { ${name} = ${put}; } catch {}\n`;
   }
 
   /** Returns a function and its receiver. @param {string} name @returns {[Function, any]} */

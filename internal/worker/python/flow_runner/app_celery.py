@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from importlib.util import find_spec
 
+from . import hotfixes
 from .project import has_table
 
 TYPE_CHECKING = False
@@ -18,6 +19,9 @@ def load(app: App) -> None:
     from elasticcode import _celery_app
 
     _celery_app.load(app)
+    tasks = sys.modules["celery"].current_app.tasks
+    for name in app.hotfixes.keys() & tasks.keys():
+        hotfixes.replace_body(tasks[name].run, name, app.hotfixes.pop(name))
     add_marked(app)
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import importlib
 import os
 
+from .project import has_table
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, AsyncIterator, Iterator
@@ -27,6 +29,23 @@ def load(app: App) -> None:
 def manage_connections(app: App) -> None:
     app.around.append(connections)
     app.around_async.append(async_connections)
+    if has_table() and app.options.get("dry_run") != "true":
+        for setting in files_in(os.getcwd()):
+            app.warn("%s is inside the node's checkout, where the web server and later deployments do not see its data; "
+                     "use a location outside the repository, or for flowcli dev, create it and add it to .gitignore" % setting)
+
+
+def files_in(folder: str) -> list[str]:
+    """Returns the settings that store data inside a folder."""
+    from django.conf import settings
+
+    paths = {"MEDIA_ROOT": settings.MEDIA_ROOT}
+    for alias, database in settings.DATABASES.items():
+        name = str(database.get("NAME") or "")
+        if database.get("ENGINE", "").endswith(("sqlite3", "spatialite")) and name != ":memory:" and not name.startswith("file:"):
+            paths["the SQLite file of the database %r" % alias] = name
+    inside = os.path.join(os.path.realpath(folder), "")
+    return [setting for setting, path in paths.items() if path and os.path.join(os.path.realpath(path), "").startswith(inside)]
 
 
 def close_broken() -> None:

@@ -11,7 +11,7 @@ import sys
 from contextlib import ExitStack
 
 from . import hooks as call_hooks
-from . import methods
+from . import hotfixes, methods
 from .bundled._settings import as_text
 from .functions import Function
 from .project import has_table
@@ -42,10 +42,12 @@ class App:
         self.functions: dict[str, Function] = {}
         self.declared: dict[str, list] = {"functions": [], "sockets": [], "warnings": []}
         self.exits = ExitStack()
+        self.hotfixes: dict[str, str] = {o["function"]: o["code"] for o in hello.get("overrides", ())}  # not yet applied
         # The processor's variables are set after the interpreter has started.
         sys.path[len(self.paths) : len(self.paths)] = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
         log_info()
         importlib.import_module(".app_" + hello["app"], __package__).load(self)
+        hotfixes.check_applied(self.hotfixes)
 
     def add(self, name: str, function: Callable, *, described: Callable | None = None, hooks: bool = True, kind: str = "", settings: dict[str, Any] | None = None) -> None:
         """Serves a function. The parameters and docstring in the manifest are those of described. kind is a FunctionKind.
@@ -79,6 +81,7 @@ class App:
 
     def add_tasks(self, modules: list[ModuleType]) -> None:
         """Serves the marked functions and classes of modules. Actors and durable functions need the project's table."""
+        hotfixes.apply(self.hotfixes, modules)
         if not has_table():
             self.warn_unserved(modules)
         for _, value in definitions(modules):

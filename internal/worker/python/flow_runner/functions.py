@@ -6,13 +6,13 @@ import importlib
 import importlib.util
 import inspect
 import json
-import linecache
 import sys
 
 from .bundled._values import _edition
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from contextlib import ExitStack
     from types import ModuleType
     from typing import Any, Callable
 
@@ -91,23 +91,39 @@ class Module:
     def __init__(self, hello: dict):
         self.name: str = hello["module"]
         self.functions: dict[str, Function] = {}
+        self.wait: Any = None  # runs a coroutine; None if hooks do not run
         self.module = load(self.name, hello["file"])
         for o in hello.get("overrides", ()):
             # An override runs in the module's namespace, so that it sees the same names as the function that
             # it replaces.
-            name = "<code of %s>" % o["function"]
-            linecache.cache[name] = (len(o["code"]), None, o["code"].splitlines(keepends=True), name)
-            code = compile(o["code"], name, "exec")
+            from . import hotfixes
+
             if "." in o["function"]:
                 actor, _, method = o["function"].partition(".")
-                defined: dict[str, Any] = {}
-                exec(code, vars(self.module), defined)
-                setattr(self.actor(actor), method, defined[method])
+                hotfixes.replace_method(self.actor(actor), method, o["function"], o["code"])
             else:
                 was_webhook = hasattr(getattr(self.module, o["function"], None), "__webhook__")
-                exec(code, vars(self.module))
+                exec(hotfixes.compiled(o["function"], o["code"]), vars(self.module))
                 if was_webhook and not hasattr(function := getattr(self.module, o["function"]), "__webhook__"):
                     setattr(self.module, o["function"], sys.modules["elasticcode"].webhook(function))  # it still receives a Request
+
+    def start(self, wait: Callable[[Any], Any]) -> ExitStack:
+        """Runs the on_start hooks, and enables the others. Closing the returned stack runs their cleanup."""
+        from contextlib import ExitStack
+
+        from . import hooks
+
+        self.wait, exits = wait, ExitStack()
+        hooks.start(exits, wait)
+        return exits
+
+    def hooked(self, function: Function) -> Function:
+        """Puts a function inside the around_call hooks. Durable code stays outside, because it is replayed."""
+        if self.wait is not None and getattr(function.function, "__durable__", None) is not True:
+            from . import hooks
+
+            function.function = hooks.wrap(function.function, [], self.wait)
+        return function
 
     def actor(self, name: str) -> type:
         from .bundled._durable._transaction import find_actor
@@ -125,7 +141,7 @@ class Module:
         if in_context and "." in name:
             actor, _, method = name.partition(".")
             cls = self.actor(actor)
-            found = self.functions[name] = Function(name, getattr(cls, method), cls)
+            found = self.functions[name] = self.hooked(Function(name, getattr(cls, method), cls))
             return found
         function = getattr(self.module, name, None)
         if not in_context and getattr(function, "__durable__", None) is True:
@@ -133,7 +149,7 @@ class Module:
         if not callable(function):
             there = sorted(n for n, f in vars(self.module).items() if callable(f) and not n.startswith("_"))
             raise AttributeError("module %s has no function %s; available: %s" % (self.name, name, ", ".join(there)))
-        found = self.functions[name] = Function(name, function)
+        found = self.functions[name] = self.hooked(Function(name, function))
         return found
 
 

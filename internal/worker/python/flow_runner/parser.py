@@ -22,6 +22,7 @@ POSITIONAL_ONLY, POSITIONAL_OR_KEYWORD, VAR_POSITIONAL, KEYWORD_ONLY, VAR_KEYWOR
 FUNCTION = (ast.FunctionDef, ast.AsyncFunctionDef)
 MUTABLE = (ast.List, ast.Dict, ast.Set, ast.ListComp, ast.DictComp, ast.SetComp)
 MUTABLE_TYPES = ("list", "dict", "set", "bytearray", "defaultdict", "deque", "Counter", "OrderedDict")
+HOOKS = ("on_start", "around_call")
 BLOB_TYPES = ("Blob", "File", "Directory")
 
 # The arguments of @webhook that are not settings of the socket, each with its field, its type and an example.
@@ -209,7 +210,7 @@ class Declarations:
         self.text, self.lines, self.defined = text, text.splitlines(keepends=True), defined
         self.names = {}  # the package's names, by their spelling in this module
         for node in ast.walk(tree) if "elasticcode" in text else ():
-            for name in ("task", "durable", "actor", "readonly", "webhook", *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
+            for name in ("task", "durable", "actor", "readonly", "webhook", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
                 for alias in node.names:
                     if isinstance(node, ast.Import):
                         if alias.name == "elasticcode" or alias.name.startswith("elasticcode.") and not alias.asname:
@@ -265,6 +266,8 @@ class Declarations:
             "parameters": takes,
             "settings": self.settings((inherited or []) + used.get("task", []) + used.get("durable", []) + others),
         }
+        if used.keys() & HOOKS:
+            entry["hook"] = True
         if "webhook" in used:
             entry["webhook"] = webhook_settings(hook)
         return dict(entry, kind=kind) if kind else entry
