@@ -11,7 +11,7 @@ COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm python conformance data celery celery-env celery-redis frameworks wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -65,7 +65,7 @@ test-root: build packages ## as root, run the tests that `make test` skips for a
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e -run '$(NEED_ROOT_E2E)' ./sim/chaos
 
 check: ## run the linters, the race detector, the simulator and the comparison with Celery on Redis (slow)
-	@$(MAKE) --no-print-directory stages STAGES='lint race sim celery-redis'
+	@$(MAKE) --no-print-directory stages STAGES='lint race sim celery-redis django'
 
 # All stages run even if one fails, so that one run reports every failure.
 stages: build
@@ -145,6 +145,9 @@ frameworks: build bin/frameworks/ready ## run the Django and FastAPI guides (ins
 	FLOW_TEST_FRAMEWORKS=1 bin/frameworks/bin/python -B sdk/python/tests/test_frameworks.py
 	bin/frameworks/bin/python -B -m unittest discover -s sdk/python/tests -p test_anyio.py
 
+django: build bin/frameworks/ready ## run every feature in a Django project (installs packages)
+	bin/frameworks/bin/python -B sdk/python/tests/test_projects.py EveryFeature.test_django
+
 celery-env: ## install Celery into bin/celery; if that fails, the tests that need it report SKIPPED
 	@test -x bin/celery/bin/celery || { python3 -m venv bin/celery && \
 	  bin/celery/bin/pip install -q --disable-pip-version-check celery==5.7.0 kombu==5.7.0 billiard==4.3.2 redis==8.2.1 packaging==26.4; } || \
@@ -152,7 +155,8 @@ celery-env: ## install Celery into bin/celery; if that fails, the tests that nee
 
 celery: build celery-env ## test Celery applications against a node
 	@test -x bin/celery/bin/celery || { echo 'celery: SKIPPED, Celery is not installed'; exit 0; }; \
-	bin/celery/bin/python3 -B sdk/python/tests/celery_tests/test_celery.py
+	bin/celery/bin/python3 -B sdk/python/tests/celery_tests/test_celery.py && \
+	bin/celery/bin/python3 -B sdk/python/tests/test_projects.py Celery
 
 bin/redis/bin/redis-server:
 	micromamba create -q -y -p $(CURDIR)/bin/redis -c conda-forge redis-server >/dev/null || \

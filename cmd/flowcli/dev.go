@@ -14,11 +14,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/internal/project"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -41,8 +43,11 @@ func newDev(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev [DIRECTORY|FILE]",
 		Short: "Run a local directory's functions and reload them on every save",
-		Long: `Run a module's functions from a local directory, without committing them. The code is
+		Long: `Run a module or an app from a local directory, without committing it. The code is
 reloaded on every save, and the result or error of every call is shown, no matter who sent it.
+
+The [tool.elasticcode] table in pyproject.toml selects the code, as it does for spawn. A
+file argument, --module, --app, --django or --celery overrides that choice.
 
 The command needs a network on this machine, and runs until you interrupt it. The last
 version of the functions stays deployed.
@@ -51,27 +56,39 @@ To reveal mistakes early, a durable function is replayed from its start each tim
 resumes. Its call stalls immediately if the function is not deterministic, opens a
 connection, starts a process or writes a file.
 
-Virtual environments and files that match .gitignore are excluded. If the directory is a
-git repository, that repository is not modified. After you commit, "flowcli spawn -g ."
-deploys the commit instead of the working files, and "flowcli dev --replace" switches
-back. Once you have used spawn, removing a function from the code does not delete its
-socket automatically.
+Virtual environments and caches are excluded. In a project with the table, other files that
+match .gitignore are linked, so workers share a SQLite file or a media folder with your web
+server. Without the table, those files are excluded too.
+
+If the directory is a git repository, that repository is not modified. After you commit,
+"flowcli spawn" deploys the commit instead of the working files, and "flowcli dev --replace"
+switches back. Once you have used spawn, removing a function from the code does not delete
+its socket automatically.
 
 --prefix does not change socket names in your code. If a function calls a socket, or
 returns a workflow that names one, the name is used without the prefix.`,
-		Example: "flowcli dev .\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
+		Example: "flowcli dev\nflowcli dev --env-file .env\nflowcli dev --django shop.settings\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    atMostOne,
 	}
-	module := cmd.Flags().String("module", "", "module to run; defaults to the module that you ran last time, or to the directory's only module")
+	module := cmd.Flags().String("module", "", "module to run; defaults to the code that [tool.elasticcode] selects, the module that you ran last time, or the directory's only module")
 	prefix := cmd.Flags().String("prefix", "", "prefix for socket names; for example, --prefix dev names them dev.MODULE.FUNCTION")
 	replace := cmd.Flags().Bool("replace", false, "replace the code that \"flowcli spawn\" deployed from this directory with your uncommitted files; this affects all callers")
+	envFile := cmd.Flags().String("env-file", "", "local .env file whose variables are stored as secrets and passed to workers; a change of the file reloads the code")
 	argv.Short(cmd.Flags(), "module", "m")
+	topic(cmd.Flags(), "Code", "module")
+	topic(cmd.Flags(), "Environment", "env-file")
+	var passed []string
+	borrowFlags(cmd.Flags(), spawnCommand(c, forDev{}).Flags(), &passed)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d, err := c.newDevelopment(cmd.Context(), firstOf(append(args, ".")...), *module, *prefix)
 		if err != nil {
 			return err
 		}
-		d.replace = *replace
+		d.replace, d.envFile, d.passed = *replace, *envFile, passed
+		d.isApp = slices.ContainsFunc(appFlagNames, cmd.Flags().Changed)
+		if _, err := readEnvFile(d.envFile); err != nil {
+			return err
+		}
 		if err := d.run(cmd.Context()); !errors.Is(err, context.Canceled) {
 			return err
 		}
@@ -82,13 +99,20 @@ returns a workflow that names one, the name is used without the prefix.`,
 
 // development is a working directory whose functions are reloaded on every save.
 type development struct {
-	c              *cli
-	dir            string // the working directory
-	store          string // a private repository with one commit for each save
-	module, prefix string
-	running        string // hash of the git tree that is running
-	replace        bool   // working files may replace the directory's committed code
-	served         bool   // at least one save has been deployed
+	c               *cli
+	dir             string // the working directory
+	store           string // a private repository with one commit for each save
+	module, prefix  string
+	only            string            // the module that was found without a flag or a table
+	isApp           bool              // a flag selects an app
+	passed          []string          // more arguments for spawn
+	envFile, stored string            // the path of --env-file, and its stamp when it was last deployed
+	processor       string            // the name of the processor that was last deployed
+	links           []string          // the ignored paths that the index has links to
+	targets         map[string]string // the hash of each link's git object, by path
+	running         string            // identifies the files that are running
+	replace         bool              // working files may replace the directory's committed code
+	served          bool              // at least one save has been deployed
 }
 
 func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*development, error) {
@@ -112,7 +136,7 @@ func (c *cli) newDevelopment(ctx context.Context, dir, module, prefix string) (*
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
 	}
-	d := &development{c: c, dir: dir, store: store, module: module, prefix: prefix}
+	d := &development{c: c, dir: dir, store: store, module: module, prefix: prefix, targets: map[string]string{}}
 	if err := os.MkdirAll(d.store, 0o700); err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, dir, "%v", err)
 	}
@@ -144,44 +168,54 @@ func (c *cli) requireLocal(op string) error {
 
 // git runs git on the private repository, with the directory as its work tree.
 func (d *development) git(ctx context.Context, args ...string) (string, error) {
-	return git(ctx, d.dir, append([]string{"--git-dir=" + filepath.Join(d.store, ".git"), "--work-tree=" + d.dir, "-c", "core.quotePath=false",
+	return d.gitWith(ctx, "", args...)
+}
+
+func (d *development) gitWith(ctx context.Context, input string, args ...string) (string, error) {
+	return gitWith(ctx, d.dir, input, append([]string{"--git-dir=" + filepath.Join(d.store, ".git"), "--work-tree=" + d.dir, "-c", "core.quotePath=false",
 		"-c", "user.name=dev", "-c", "user.email=dev@localhost", "-c", "commit.gpgSign=false", "-c", "core.hooksPath=/dev/null"}, args...)...)
 }
 
 func (d *development) run(ctx context.Context) error {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	listening := make(chan struct{})
-	defer func() { stop(); <-listening }()
-	started := false
+	var listeners sync.WaitGroup
+	listened, stop := "", func() {} // the processor whose calls are shown
+	defer func() { stop(); listeners.Wait() }()
 	for last := ""; ; {
 		if now := d.stamp(); now != last {
 			last = now
 			if err := d.spawn(ctx); ctx.Err() == nil && err != nil {
-				if (errors.As(err, new(otherCode)) || errors.As(err, new(severalModules))) && !started { // saving again cannot fix these errors
-					close(listening)
+				if (errors.As(err, new(otherCode)) || errors.As(err, new(severalModules))) && listened == "" { // saving again cannot fix these errors
 					return err
 				}
 				d.fail(err)
-			} else if err == nil && !started {
-				started = true
-				go func() { defer close(listening); d.listen(ctx) }()
-				d.c.notef("Watching %s for changes. To call a function, run this in another terminal: flowcli run SOCKET …", d.dir)
-				if d.prefix != "" {
-					d.c.notef("Calls and workflows in your code use the sockets without the prefix, so they do not run your local changes")
-				}
+			} else if err == nil && d.processor != listened {
+				stop()
+				listened = d.processor
+				stop = d.watch(ctx, &listeners)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			if !started {
-				close(listening)
-			}
 			return ctx.Err()
 		case <-time.After(pollInterval):
 		}
 	}
 }
+
+// watch starts to show the calls of the deployed processor, and returns a function that stops it.
+func (d *development) watch(ctx context.Context, listeners *sync.WaitGroup) func() {
+	ctx, stop := context.WithCancel(ctx)
+	processor := d.processor
+	listeners.Go(func() { d.listen(ctx, processor) })
+	d.c.notef("Watching %s for changes. To call a function, run this in another terminal: flowcli run SOCKET …", d.dir)
+	if d.prefix != "" {
+		d.c.notef("Calls and workflows in your code use the sockets without the prefix, so they do not run your local changes")
+	}
+	return stop
+}
+
+// editorFiles match the temporary files of editors.
+var editorFiles = []string{".*.sw?", "*~", ".#*"}
 
 // toolDirectories are generated by tools and contain no user code.
 var toolDirectories = []string{".git", "__pycache__", "node_modules", ".ipynb_checkpoints", ".mypy_cache", ".pytest_cache", ".ruff_cache"}
@@ -197,7 +231,7 @@ func (d *development) walk(see func(path string, e fs.DirEntry)) (environments [
 		case slices.Contains(toolDirectories, e.Name()):
 			return filepath.SkipDir
 		default:
-			if _, err := os.Stat(filepath.Join(path, "pyvenv.cfg")); err == nil {
+			if isEnvironment(path) {
 				environments = append(environments, filepath.ToSlash(path[len(d.dir):]))
 				return filepath.SkipDir
 			}
@@ -215,12 +249,22 @@ func (d *development) stamp() string {
 			fmt.Fprintln(sum, path, info.Size(), info.ModTime().UnixNano())
 		}
 	})
-	return hex.EncodeToString(sum.Sum(nil))
+	return hex.EncodeToString(sum.Sum(nil)) + stampOf(d.envFile)
+}
+
+// stampOf returns a text that changes when one of the files changes.
+func stampOf(files ...string) (stamp string) {
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil {
+			stamp += fmt.Sprintln(file, info.Size(), info.ModTime().UnixNano())
+		}
+	}
+	return stamp
 }
 
 // writeExcludes makes git ignore editor files and everything that walk skips, even without a .gitignore.
 func (d *development) writeExcludes() error {
-	patterns := slices.Concat(toolDirectories, []string{".*.sw?", "*~", ".#*"}, d.walk(func(string, fs.DirEntry) {}))
+	patterns := slices.Concat(toolDirectories, editorFiles, d.walk(func(string, fs.DirEntry) {}))
 	file := filepath.Join(d.store, ".git", "info", "exclude")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(strings.Join(patterns, "\n")), 0o600)); err != nil {
 		return messages.Errorf(messages.Invalid, "develop", d.dir, "%v", err)
@@ -228,38 +272,75 @@ func (d *development) writeExcludes() error {
 	return nil
 }
 
-// spawn commits the working files and deploys them.
-func (d *development) spawn(ctx context.Context) error {
-	if err := d.writeExcludes(); err != nil {
-		return err
+// snapshot puts the working files in the index, and returns the hash of its tree. With a table, ignored
+// files are linked.
+func (d *development) snapshot(ctx context.Context, table *messages.Project) (tree string, err error) {
+	if err := errors.Join(d.unlink(ctx), d.writeExcludes()); err != nil {
+		return "", err
 	}
 	add := []string{"add", "--all", "--", "."}
 	for _, path := range d.outputFiles() {
 		add = append(add, ":(exclude,literal)"+path)
 	}
 	if _, err := d.git(ctx, add...); err != nil {
-		return err
+		return "", err
 	}
 	empty, err := d.git(ctx, "hash-object", "-w", os.DevNull)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if _, err := d.git(ctx, "update-index", "--add", "--cacheinfo", "100644,"+empty+","+devMarker); err != nil {
+		return "", err
+	}
+	if table != nil {
+		if err := d.link(ctx); err != nil {
+			return "", err
+		}
+	}
+	return d.git(ctx, "write-tree")
+}
+
+// spawn commits the working files and deploys them.
+func (d *development) spawn(ctx context.Context) error {
+	table, err := project.At(filesIn(d.dir), ".")
+	if err != nil {
 		return err
 	}
-	tree, err := d.git(ctx, "write-tree")
-	if err != nil || tree == d.running {
+	tree, err := d.snapshot(ctx, table)
+	variables := stampOf(d.envFile)
+	version := tree + variables + stampOf(d.linkedCode()...)
+	if err != nil || version == d.running {
 		return err // only ignored files changed
 	}
 	d.running = ""
 	if _, err := d.git(ctx, "commit", "--quiet", "--allow-empty", "--message=saved"); err != nil {
 		return err
 	}
-	module, err := d.moduleOf(ctx)
-	if err != nil {
+	module := d.module
+	if !d.isApp && table.GetModule() == "" {
+		if module, err = d.moduleOf(ctx); err != nil {
+			return err
+		}
+		d.only = module
+	}
+	arguments := append([]string{"--gitrepo", fileURL(d.store), "--prefix", d.prefix}, d.passed...)
+	if module != "" {
+		arguments = append(arguments, "--module", module)
+	}
+	if variables != d.stored { // storing a secret restarts the workers
+		arguments = append(arguments, "--env-file", d.envFile)
+	}
+	if err := d.deploy(ctx, arguments); err != nil {
 		return err
 	}
-	d.module = module
+	if d.running, d.stored, d.served = version, variables, true; module != "" {
+		_, err = d.git(ctx, "config", lastModule, module)
+	}
+	return err
+}
+
+// deploy runs spawn for the last commit.
+func (d *development) deploy(ctx context.Context, arguments []string) error {
 	if d.served {
 		d.c.notef("change detected; rebuilding")
 	}
@@ -270,20 +351,16 @@ func (d *development) spawn(ctx context.Context) error {
 		}
 	}
 	replaced, _ := d.git(ctx, "config", hasReplaced) // git fails if the key is not set
-	spawn := spawnCommand(d.c, forDev{saves: true, terse: d.served, replace: replace})
+	spawn := spawnCommand(d.c, forDev{saves: true, terse: d.served, replace: replace, name: &d.processor})
 	spawn.SilenceErrors, spawn.SilenceUsage = true, true
-	spawn.SetArgs([]string{"--gitrepo", fileURL(d.store), "--module", module, "--prefix", d.prefix, fmt.Sprint("--prune=", replaced == "" || d.prefix != "")})
-	err = spawn.ExecuteContext(ctx)
+	spawn.SetArgs(append(arguments, fmt.Sprint("--prune=", replaced == "" || d.prefix != "")))
+	err := spawn.ExecuteContext(ctx)
 	if other := new(otherCode); errors.As(err, other) {
-		hint := "--prefix NAME runs your files alongside the deployed code, as sockets NAME." + module + ".…"
+		hint := "--prefix NAME runs your files alongside the deployed code, as sockets NAME." + d.processor + ".…"
 		if other.replaceable {
 			hint = "--replace runs your files instead of the deployed code, until the next flowcli spawn -g .; " + hint
 		}
 		return hinted{err, hint}
-	}
-	if err == nil {
-		d.running, d.served = tree, true
-		_, err = d.git(ctx, "config", lastModule, module)
 	}
 	return err
 }
@@ -297,7 +374,7 @@ func (d *development) localPaths(text string) string {
 	return checkout.ReplaceAllLiteralString(text, d.dir+string(filepath.Separator))
 }
 
-const ignoredFiles = "files that match .gitignore are not available to functions"
+const ignoredFiles = "files that match .gitignore are available to functions only in a project with a [tool.elasticcode] table, and only if they exist"
 
 // lacksFile reports whether an error is about a file that is missing from the checkout.
 func lacksFile(reason string) bool {
@@ -336,8 +413,8 @@ func (d *development) outputFiles() (paths []string) {
 
 // moduleOf returns the module from the flag, the module used last, or the only module.
 func (d *development) moduleOf(ctx context.Context) (string, error) {
-	if d.module != "" {
-		return d.module, nil
+	if module := firstOf(d.module, d.only); module != "" {
+		return module, nil
 	}
 	found, err := d.git(ctx, "ls-files")
 	if err != nil {
@@ -351,11 +428,7 @@ func (d *development) moduleOf(ctx context.Context) (string, error) {
 }
 
 // listen prints the logs and outcomes of calls.
-func (d *development) listen(ctx context.Context) {
-	processor := d.module
-	if d.prefix != "" {
-		processor = strings.TrimSuffix(d.prefix, ".") + "." + processor
-	}
+func (d *development) listen(ctx context.Context, processor string) {
 	err := d.c.network.Listen(ctx, &messages.ListenRequest{Name: processor, Channels: []string{"task", "log"}}, func(n *messages.Notice) error {
 		switch {
 		case n.Channel == "log":

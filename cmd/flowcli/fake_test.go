@@ -325,9 +325,12 @@ func (f *fake) Control(_ context.Context, r *connect.Request[messages.ControlReq
 	return connect.NewResponse(&messages.ObjectResponse{Object: o}), nil
 }
 
-func (f *fake) Inspect(context.Context, *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error) {
+func (f *fake) Inspect(_ context.Context, r *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if r.Msg.Of == "" && r.Msg.Processor.GetModule() == "" {
+		return nil, messages.Errorf(messages.Invalid, "find module", "", "no module was given")
+	}
 	if f.functions == nil {
 		return nil, messages.Errorf(messages.NotFound, "inspect", "module", "there is no such module").WithHint("there are: pyfi.processors.sample")
 	}

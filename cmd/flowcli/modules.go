@@ -70,3 +70,8 @@ func importedAs(file string, files []string) string {
 	}
 	return strings.TrimPrefix(file, "src/")
 }
+
+// isSource reports whether a file has the extension of a supported language.
+func isSource(file string) bool {
+	return slices.ContainsFunc(messages.Languages, func(l messages.Language) bool { return slices.Contains(l.Endings, filepath.Ext(file)) })
+}

@@ -17,7 +17,10 @@ import (
 
 // repositoryValue is a repository URL or a local directory. A directory becomes a URL, because nodes do
 // not know the current directory.
-type repositoryValue struct{ textValue }
+type repositoryValue struct {
+	textValue
+	directory string // as it was typed; empty for a URL
+}
 
 func (v *repositoryValue) Set(typed string) error {
 	if err := v.textValue.Set(typed); err != nil || !isRelativePath(typed) && !isLocalDirectory(typed) {
@@ -27,7 +30,7 @@ func (v *repositoryValue) Set(typed string) error {
 	if err != nil {
 		return fmt.Errorf("the directory is not in a git repository; create one with `git init && git add . && git commit -m initial`, or run uncommitted code with: flowcli dev %s", typed)
 	}
-	v.text = fileURL(top)
+	v.text, v.directory = fileURL(top), typed
 	return nil
 }
 
@@ -66,10 +69,9 @@ func (c *cli) noteUncommitted(ctx context.Context, repository string) {
 
 // moduleIn returns the only module of a local repository.
 func (c *cli) moduleIn(ctx context.Context, p *messages.Processor) (string, error) {
-	path, local := strings.CutPrefix(p.Gitrepo, "file://")
-	dir, err := url.PathUnescape(path)
-	if err != nil || !local {
-		return "", messages.Errorf(messages.Invalid, "spawn", withoutUser(p.Gitrepo), "missing module name").WithHint("pass -m/--module")
+	dir := localRepository(p.Gitrepo)
+	if dir == "" {
+		return "", messages.Errorf(messages.Invalid, "spawn", withoutUser(p.Gitrepo), "missing module name").WithHint("pass -m/--module, or select the code with [tool.elasticcode] in the repository's pyproject.toml")
 	}
 	files, err := git(ctx, dir, "-c", "core.quotePath=false", "ls-tree", "-r", "--name-only", firstOf(p.Commit, p.Gittag, p.Branch, "HEAD"))
 	if err != nil {
@@ -103,9 +105,15 @@ func listed(names []string) string {
 
 // git runs git in dir and returns its output.
 func git(ctx context.Context, dir string, args ...string) (string, error) {
+	return gitWith(ctx, dir, "", args...)
+}
+
+// gitWith is git with text on standard input.
+func gitWith(ctx context.Context, dir, input string, args ...string) (string, error) {
 	var problem bytes.Buffer
 	command := exec.CommandContext(ctx, "git", args...)
 	command.Dir, command.Stderr, command.Env = dir, &problem, append(os.Environ(), "LC_ALL=C")
+	command.Stdin = strings.NewReader(input)
 	out, err := command.Output()
 	if errors.Is(err, exec.ErrNotFound) {
 		return "", messages.Errorf(messages.NotFound, "run", "git", "git is not installed")

@@ -25,13 +25,24 @@ type forDev struct {
 	saves   bool // it is dev that spawns
 	terse   bool // it tells what has changed, and not the way there
 	replace bool // saves may take the place of what is committed of their directory
+
+	name *string // receives the processor's name; nil unless it is dev that spawns
 }
 
 func spawnCommand(c *cli, dev forDev) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spawn",
-		Short: "Deploy a module so that its functions can be called",
-		Long: `Deploy a module from a git repository.
+		Short: "Deploy a project so that its functions can be called",
+		Long: `Deploy a module or an app from a git repository.
+
+Without flags, spawn deploys the last commit of the repository in this directory. A table in
+pyproject.toml selects the code, with one of the keys module, app, django and celery:
+
+  [tool.elasticcode]
+  app = "shop.*.tasks"
+
+A Node.js project puts module or app under "elasticcode" in package.json. The flags with the
+same names override the table's choice. Without the table, pass -g.
 
 spawn creates a queue, a processor, and a socket named MODULE.FUNCTION for each public
 function, or MODULE.CLASS.METHOD for each method of an actor. It waits until they are ready,
@@ -68,7 +79,9 @@ Use --prefix if two repositories have a module with the same name. With --prefix
 sockets are named two.MODULE.FUNCTION and the processor is named two.MODULE.
 
 ` + processorRules,
-		Example: `flowcli spawn -g https://example.org/me/processors -m pyfi.processors.sample
+		Example: `flowcli spawn
+flowcli spawn --env-file .env
+flowcli spawn -g https://example.org/me/processors -m pyfi.processors.sample
 flowcli spawn -g .
 flowcli spawn -g . -m train -w auto:200
 flowcli spawn -g file:///srv/processors -m my.module -n proc1 -c 4 -br develop --queue my.queue
@@ -113,7 +126,9 @@ flowcli spawn -n proc1`,
 		if err != nil {
 			return err
 		}
-		s.prune, s.force, s.forDev = *prune, *force, dev
+		if s.prune, s.force, s.forDev = *prune, *force, dev; dev.name != nil {
+			*dev.name = s.processor.Name
+		}
 		if s.envFile, err = readEnvFile(*envFile); err != nil {
 			return err
 		}
@@ -173,10 +188,17 @@ type spawning struct {
 	sockets  []string
 	envFile  map[string]string // the variables of --env-file
 
+	retargets bool              // the table has changed the modules of an app
+	table     *messages.Project // the nearest [tool.elasticcode] table in the commit to deploy, if known
+	selected  bool              // the table selected the code
+
 	before, now map[string]codeSettings // what the code says of its functions' sockets: that which serves, and the new one
 }
 
 func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error) {
+	if err := defaultRepository(cmd.Context(), cmd.Flags()); err != nil {
+		return nil, err
+	}
 	object := &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Enabled: true, RequestedStatus: "running"}
 	paths, err := fill(cmd, fields, object)
 	if err != nil {
@@ -189,22 +211,26 @@ func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error)
 	if source, builtin := messages.BuiltinOf(p.Gitrepo); builtin && p.Module == "" {
 		p.Module = source
 	}
-	if p.Gitrepo != "" && p.Module == "" && name == "" {
-		if p.Module, err = c.moduleIn(cmd.Context(), p); err != nil {
-			return nil, err
-		}
-	}
-	whole := p.Gitrepo != "" && p.Module != ""
-	if !whole && name == "" {
+	if p.Gitrepo == "" && name == "" {
 		return nil, lacksCode(cmd)
 	}
-	prefix := flagText(cmd.Flags(), "prefix")
-	if prefix != "" {
-		prefix = strings.TrimSuffix(prefix, ".") + "."
+	object.Name = name
+	s := &spawning{c: c, processor: object, paths: paths}
+	if s.net, err = c.connect(); err != nil {
+		return nil, err
 	}
-	object.Name = firstOf(name, prefix+defaultName(p))
-	s := &spawning{c: c, processor: object, paths: paths, prefix: prefix, queue: firstOf(flagText(cmd.Flags(), "queue"), object.Name)}
-	if s.net, err = c.connect(); err == nil && !whole {
+	if err := s.selectCode(cmd.Context(), typedDirectory(cmd.Flags()), name != ""); err != nil {
+		return nil, err
+	}
+	if s.selected && p.App == "" && cmd.Flags().Changed("queues") {
+		return nil, errQueuesNeedCelery()
+	}
+	if prefix := flagText(cmd.Flags(), "prefix"); prefix != "" {
+		s.prefix = strings.TrimSuffix(prefix, ".") + "."
+	}
+	object.Name = firstOf(name, s.prefix+defaultName(p))
+	s.queue = firstOf(flagText(cmd.Flags(), "queue"), object.Name)
+	if p.Gitrepo == "" || p.Module == "" {
 		err = s.adopt(cmd, fields)
 	}
 	c.unpin(object)
@@ -213,7 +239,8 @@ func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error)
 
 func lacksCode(cmd *cobra.Command) error {
 	return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "specify -g/--gitrepo and -m/--module, or an existing processor with -n").
-		WithHint("to use the repository in this directory, run: flowcli spawn -g . -m %s", firstOf(flagText(cmd.Flags(), "module"), "MODULE"))
+		WithHint("to use the repository in this directory, run: flowcli spawn -g . -m %s; or put module = %[1]q under [tool.elasticcode] in pyproject.toml, and commit it",
+			firstOf(flagText(cmd.Flags(), "module"), "MODULE"))
 }
 
 // adopt takes what no flag says from the processor of that name.
@@ -241,7 +268,7 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 	if err := s.settleSource(ctx); err != nil {
 		return nil, err
 	}
-	found, err := s.net.Inspect(ctx, s.processor.GetProcessor())
+	found, err := s.inspect(ctx)
 	if err != nil {
 		return nil, withModuleHint(err, s.processor.GetProcessor().GetModule())
 	}
@@ -317,7 +344,7 @@ func (s *spawning) makeProcessor(ctx context.Context) error {
 // two people happen to choose must not take one's work from the other.
 func (s *spawning) sameCode(there *messages.Object) error {
 	has, wants := there.GetProcessor(), s.processor.GetProcessor()
-	if s.replaces || has.GetModule() == wants.Module && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
+	if s.replaces || s.sameTarget(has) && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
 		return nil
 	}
 	return otherCode{messages.Errorf(messages.Conflict, "spawn", "processor "+there.Name, "the processor already exists and runs module %s from %s", has.GetModule(), withoutUser(has.GetGitrepo())).
@@ -353,6 +380,9 @@ func (s *spawning) renew(ctx context.Context) error {
 		return err
 	}
 	paths := changedPaths(s.paths)
+	if s.retargets {
+		paths = append(paths, "processor.module")
+	}
 	if s.replaces {
 		paths = append(paths, "processor.gitrepo")
 	}

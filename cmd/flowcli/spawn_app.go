@@ -68,7 +68,7 @@ func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *
 		return err
 	}
 	p := s.processor.GetProcessor()
-	found, err := s.net.Inspect(ctx, p)
+	found, err := s.inspect(ctx)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,8 @@ func (s *spawning) settleSource(ctx context.Context) error {
 		return err
 	}
 	has, wants := there.Object.GetProcessor(), s.processor.GetProcessor()
-	s.replaces = has.GetModule() == wants.Module && hasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.replace && s.areSavesOf(has)
+	s.retargets = s.selected && has.GetModule() != wants.Module
+	s.replaces = s.sameTarget(has) && hasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.replace && s.areSavesOf(has)
 	if err := s.sameCode(there.Object); err != nil {
 		return err
 	}
@@ -56,5 +57,5 @@ func (s *spawning) settleSource(ctx context.Context) error {
 // so that `spawn -g .` can switch back. The working files have none of its branches, tags or commits.
 func (s *spawning) areSavesOf(has *messages.Processor) bool {
 	wants := s.processor.GetProcessor()
-	return has.GetModule() == wants.Module && hasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
+	return s.sameTarget(has) && hasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
 }

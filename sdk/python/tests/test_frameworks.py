@@ -61,7 +61,7 @@ class Guides(Deployment):
     def follow(self, guide, files):
         """Commits a guide's files with the given ones, and runs its command."""
         text = (ROOT / "docs/guides" / guide).read_text("utf-8")
-        self.commit({**files, **dict(re.findall(r"```python\n# (\S+\.py)\n(.*?)```", text, re.S))})
+        self.commit({**files, **dict(re.findall(r"```(?:python|toml)\n# (\S+)\n(.*?)```", text, re.S))})
         (command,) = re.findall(r"```sh\nflowcli (.*)\n", text)
         return self.flowcli(*shlex.split(command)).split()
 
