@@ -163,6 +163,12 @@ func (s *pageShell) follow(command, shown string) {
 		succeeds(s.t, Until(ctx, "the node to be ready", func() bool { _, ready := node.Ready(); return ready }))
 		// A new network is ready just before it gets its feature level.
 		succeeds(s.t, Until(ctx, "the feature level to rise", func() bool { return networkOf(s.t, node).FeatureLevel == messages.FeatureLevel }))
+	case command == "flowcli dev &":
+		s.check(": >~/dev.log; command flowcli dev >~/dev.log 2>&1 &", shown) // not the shell function, so that $! is flowcli
+		var output string
+		if err := Until(ctx, "the first deployment", func() bool { output, _ = s.run("cat ~/dev.log"); return strings.Contains(output, "Watching") }); err != nil {
+			s.t.Fatalf("%s: %v\n%s", command, err, output)
+		}
 	case command == "flowcli status", strings.HasPrefix(command, `flowcli sql "select result`): // The pages tell the reader to wait.
 		var output string
 		if err := Until(ctx, "the shown output", func() bool { output, _ = s.run(command); return containsShown(output, shown) }); err != nil {
