@@ -12,7 +12,7 @@ import (
 
 func TestTableNeedsItsFeatureLevel(t *testing.T) {
 	s := apitest.Serve(t)
-	s.RaiseLevelTo(messages.LevelProjects - 1)
+	s.FeatureLevel = messages.LevelProjects - 1
 	create := func(name string) error {
 		p := &messages.Processor{Gitrepo: "https://example.org/" + name, Module: "pyfi.processors.sample"}
 		_, err := s.Objects.Create(s.Within(), connect.NewRequest(&messages.CreateRequest{
@@ -25,7 +25,7 @@ func TestTableNeedsItsFeatureLevel(t *testing.T) {
 	if err := create("with-table"); err == nil || !strings.Contains(err.Error(), "[tool.elasticcode] in pyproject.toml") || !strings.Contains(err.Error(), "needs level 10") {
 		t.Fatalf("below the level: %v", err)
 	}
-	s.RaiseLevel()
+	s.FeatureLevel = messages.LevelProjects
 	if err := create("with-table"); err != nil {
 		t.Fatal(err)
 	}
