@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import shutil
 import subprocess
@@ -14,11 +15,13 @@ import uuid
 from functools import partial
 from typing import Any, Callable
 
+import functions
 import sending
 from network import CELERY, HERE, ROOT, Network, ask, create, get, list_calls, timeout, until, update
 from sending import Call
 
-from elasticcode import Actor, Result, Socket, event, pipeline, sleep
+from elasticcode import Actor, Result, Socket, event, pipeline, sleep, testing
+from elasticcode._testing._sockets import by_socket
 
 _MAX_CHILDREN = 256  # of one call of an actor's method
 
@@ -60,6 +63,16 @@ class Python(Adapter):
 
     def _options(self, call: Call) -> dict[str, Any]:
         return call["options"] if self._send is sending.submit_or_enqueue else {"enqueue_timeout": timeout(), **call["options"]}
+
+
+class Local(Python):
+    """testing.local replaces the network of the whole process, so no other cell may run meanwhile."""
+
+    def __init__(self, network: Network) -> None:
+        super().__init__(network, sending.submit, "children")
+
+    def replace_network(self) -> contextlib.AbstractContextManager[object]:
+        return testing.local({f"{processor}.{name}": function for processor in ("near", "far") for name, function in by_socket(functions).items()})
 
 
 def _request(call: Call) -> dict[str, Any]:
@@ -287,6 +300,7 @@ class Schedule(Adapter):
 ADAPTERS: dict[str, Callable[[Network], Adapter]] = {
     **{name: partial(Python, send=getattr(sending, name), how=name) for name in ("enqueue", "aenqueue", "submit")},
     "options": partial(Python, send=sending.submit_or_enqueue, how="run"),
+    "local": Local,
     "typescript": TypeScript,
     "go": Go,
     "go stream": lambda network: Go(network, "stream"),

@@ -61,6 +61,7 @@ SPELLINGS = [
     Spelling("Plug", "plug"),
     Spelling("Schedule", "schedule"),
     *_with_and_without("Previous Python package", "released", _TAGGED_POLICY),
+    Spelling("Python in `testing.local`", "local"),
 ]
 
 
@@ -97,6 +98,7 @@ _REMOTE = {"typescript", "go", "go stream", "api", "rest", "released", "celery"}
 _STEPS = {"step", "element", "child step"}
 _INSIDE = {"actor child", "durable child", *_STEPS}
 _ALL = {*_PYTHON, *_REMOTE, *_INSIDE, "plug", "schedule"}
+_NEEDS_A_NODE = _skip({"local"}, "This check needs a real node.")
 _DELAYED = {"delay", "at"}
 _WRAPPER = {"Previous Python package, with a policy"}
 _WRAPPED = "This package sends a call with a policy as a workflow of one step, and returns the workflow's ID. Upgrade the package."
@@ -110,12 +112,15 @@ _IMPOSSIBLE = [
 # The first rule that matches a cell declares it.
 RULES = {
     "once": [
+        _gap({"local"}, "`testing.local` rejects a key that a call to another socket has used."),
         _gap(_WRAPPER, _WRAPPED),
         Rule(_INSIDE, Expected(error="Refused")),
         _skip({"celery", "plug", "schedule"}, "The sender cannot set a key."),
         Rule(_PYTHON | _REMOTE),
     ],
     "order": [
+        Rule({"local"}, targets={"actor"}),
+        _NEEDS_A_NODE,
         _gap(_WRAPPER, _WRAPPED),
         _gap({"released"}, "This package can reorder calls to different methods of an actor. Upgrade the package.", {"actor"}),
         _skip(_DELAYED, "A delayed call gives up its place."),
@@ -123,26 +128,31 @@ RULES = {
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
     "limits": [
+        _NEEDS_A_NODE,
         _gap(_WRAPPER, _WRAPPED, {"keyed"}),
         _skip(_DELAYED, "The limits do not reject a delayed call."),
         _skip({"submit"}, "`submit()` waits until the mailbox has capacity."),
         _skip({"plug", "schedule"}, "A plug or schedule has no caller that could receive an error."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
-    "access": [_gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
-    "code": [_gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
+    "access": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
+    "code": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
     "cancellation": [
+        _NEEDS_A_NODE,
         Rule({"durable child", "celery", *_STEPS}),
         _skip(_ALL, "Cancelling a plain function replaces its worker, which is too slow to repeat for every client.", _except("async", "batched", "durable")),
         Rule(_ALL),
     ],
     "deadlock": [
+        Rule({"local"}, targets={"actor"}),
+        _NEEDS_A_NODE,
         _skip({*_REMOTE, "plug", "schedule", "actor child"}, "This check needs a function that sends the call and waits for it."),
         _skip(_ALL, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
         Rule(_PYTHON | _INSIDE),
     ],
-    "failure": [_gap(_WRAPPER, _WRAPPED, _except("durable")), Rule(_ALL)],
+    "failure": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED, _except("durable")), Rule(_ALL)],
     "batching": [
+        _NEEDS_A_NODE,
         _skip({"enqueue", "rest", "plug", "schedule"}, "The calls are not buffered."),
         _skip(_ALL, "Log entries are counted only for plain functions and actors.", _except("plain", "actor")),
         Rule(_ALL),

@@ -80,10 +80,14 @@ class Matrix(unittest.TestCase):
 
     def run_cells(self, guarantee: str, cells: list[tuple[Spelling, str]]) -> list[Run]:
         runs = [Run(self.network, guarantee, *cell) for cell in cells]
+        local = [run for run in runs if run.cell[0].adapter == "local"]
         stages = guarantees.STAGES.get(guarantee, lambda _: [None])
         with ThreadPoolExecutor(1 if guarantee == "batching" else network.THREADS) as threads:  # cells share the count of log entries
             for _ in stages(self.network):
-                list(threads.map(Run.advance, runs))
+                list(threads.map(Run.advance, [run for run in runs if run not in local]))
+        for run in local:
+            with self.network.adapters["local"].replace_network():
+                run.advance()
         return runs
 
     def check(self, guarantee: str) -> None:
