@@ -12,7 +12,7 @@ from typing import Any, Callable, TypeVar
 from .._durable import _scope
 from .._durable._transaction import Activation, Rejected, Transaction, bounded, check_result
 from .._transport import _encoding
-from ..call import _local_artifacts, _local_checkpoints
+from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry
 from ..tree import Tree
 from . import _policies, _signature
@@ -32,11 +32,13 @@ class _Appender:
 
     def __init__(self, call: LocalCall) -> None:
         self._call, self._checkpoint = call, call.checkpoint
+        self._is_stored = True
 
     def checkpoint(self, value: Any) -> None:
         self._checkpoint = bounded(encode(value, "checkpoint"), "checkpoint")
+        self._is_stored = False
         if not is_generator(self._call.function):
-            self._call.checkpoint = self._checkpoint
+            self._store()
 
     def last(self) -> Any:
         return _encoding.decode(self._checkpoint.decode())
@@ -56,7 +58,12 @@ class _Appender:
     def _add(self, item: Any) -> None:
         _signature.types(self._call.function).check_item(item)
         self._call.items.append(bounded(encode(item, "item"), "item").decode())
-        self._call.checkpoint = self._checkpoint
+        self._store()
+
+    def _store(self) -> None:
+        if not self._is_stored:
+            self._call.checkpoint, self._call.crashes, self._is_stored = self._checkpoint, 0, True
+            (_local.get() or {})["crashes"] = "0"  # as this_call() would read it from a node
 
 
 def run_function(scheduler: Scheduler, call: LocalCall) -> None:

@@ -16,6 +16,8 @@ from ._points import Position
 
 ALWAYS = ("crash", "reorder")
 OPTIONAL = ("error", "timeout", "cancel")
+# The positions that every attempt has. At the last one, it is too late to stop the attempt.
+START, END, STORE = "at its start", "before its result was stored", "as its result was stored"
 _MAX_LATENESS = 3
 _MAX_OFFERED = 3  # visits of a position in one attempt, so that loops do not outweigh other code
 

@@ -12,7 +12,7 @@ from typing import Any, Callable, NoReturn, TypeVar
 
 from .._values._time import seconds
 from . import _points
-from ._faults import Entry, Fault, Plan
+from ._faults import END, START, STORE, Entry, Fault, Plan
 from ._local_calls import Scheduler
 from ._points import Position
 from ._records import LocalCall, Scope
@@ -21,9 +21,6 @@ T = TypeVar("T")
 
 _MAX_CRASHES = 2  # of one call; a node quarantines it after the third
 _REASON = "a crash test cancelled the call"
-
-# The positions that every attempt has. At the last one, it is too late to stop the attempt.
-_START, _END, _STORE = "at its start", "before its result was stored", "as its result was stored"
 
 
 class Stopped(BaseException):
@@ -57,10 +54,10 @@ class FaultyAttempt(Attempt):
     def run(self, body: Callable[[], T]) -> T:
         """Runs the attempt. After a fault has stopped it, it raises Stopped, even if the function caught that."""
         try:
-            self._reach(_START)
+            self._reach(START)
             value = body()
-            self._reach(_END)
-            self._reach(_STORE)
+            self._reach(END)
+            self._reach(STORE)
         except BaseException as error:
             if not self._stopped:
                 if error is not self._error:
@@ -89,8 +86,8 @@ class FaultyAttempt(Attempt):
     def _actions(self, position: Position | str) -> Iterator[tuple[Fault, Callable[[Position | str], None]]]:
         """Yields the faults that can happen at a position."""
         call = self._call
-        if position is not _STORE:
-            if position is not _START and call.crashes < _MAX_CRASHES:
+        if position is not STORE:
+            if position is not START and call.attempts - call.tries <= _MAX_CRASHES:
                 yield Fault("crash"), partial(self._stop, "crash", "crashed")
             yield Fault("error"), self._raise
             if seconds(call.policy.get("timelimit", 0)):
@@ -126,7 +123,7 @@ class FaultyAttempt(Attempt):
         self._let_ancestors_react(position)
 
     def _let_ancestors_react(self, position: Position | str) -> None:
-        if position is not _STORE:
+        if position is not STORE:
             self._scheduler.run_ancestors(self._call)
             if self._call.aborted is not None:
                 self._plan.log.append(Entry(self._call.name, str(self._call), "stopped"))

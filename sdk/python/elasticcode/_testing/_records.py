@@ -48,7 +48,9 @@ class LocalCall:
         self.every = 0  # of a reminder, in milliseconds
         # Of a plain function or method:
         self.policy: Json = {}  # applies only in a crash test
-        self.attempts = self.tries = self.crashes = 0
+        self.attempts = 0
+        self.tries = 0  # attempts that failed
+        self.crashes = 0  # since the last checkpoint
         self.aborted: str | None = None  # the reason of a cancellation that arrived during an attempt
         self.items: list[str] = []
         self.artifacts: Json = {}

@@ -1,0 +1,26 @@
+"""Lets test_fidelity.py watch and control the attempts of cued_work.py. `at` is the test's port on loopback."""
+
+import json
+import os
+import socket
+
+from elasticcode import this_call
+
+
+def send(at, cue):
+    with socket.create_connection(("127.0.0.1", at)) as connection:
+        connection.sendall(json.dumps(cue).encode() + b"\n")
+        reply = connection.recv(1)
+    if reply == b"e":
+        raise ConnectionError
+    if reply != b"c":
+        os._exit(1)
+
+
+def step(at, name, checkpoint=None):
+    """Reports a side effect, and then continues, raises or exits. Returns the last checkpoint."""
+    call = this_call()
+    if checkpoint is not None:
+        call.checkpoint(checkpoint)
+    send(at, {"socket": call.socket, "step": name, "id": call.id, "key": call.key, "retries": call.retries, "crashes": call.crashes})
+    return call.last_checkpoint
