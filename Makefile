@@ -11,7 +11,7 @@ COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm pytest-env python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -132,7 +132,11 @@ e2e-0 e2e-1:
 	@cd sim/chaos && half=$$(../../bin/chaos.test -test.list . | awk 'NR % 2 == $(@:e2e-%=%)' | paste -sd '|') && \
 	  ../../bin/chaos.test $(SHORT:-short=-test.short) -test.timeout 60m -test.run "^($$half)$$"
 
-python: build ## test the Python package, alone and against a node
+pytest-env: ## install pytest into bin/pytest; if that fails, the tests that need it report SKIPPED
+	@test -x bin/pytest/bin/pytest || { python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --disable-pip-version-check 'pytest<10'; } || \
+	  echo 'pytest-env: cannot install pytest; tests that need it are SKIPPED'
+
+python: build pytest-env ## test the Python package, alone and against a node
 	PYTHONDONTWRITEBYTECODE=1 python3 -m unittest discover -s sdk/python/tests
 
 conformance: build celery-env ## check that every way to send a call gives the same guarantees

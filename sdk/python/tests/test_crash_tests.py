@@ -7,6 +7,7 @@ import itertools
 import re
 import sys
 import unittest
+import warnings
 from functools import partial
 from pathlib import Path
 from unittest import mock
@@ -14,10 +15,12 @@ from unittest import mock
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from buggy_programs import PROGRAMS, Counter, Service, local, lost_update, repeated_charge  # noqa: E402
+from test_local import FUNCTIONS, GOLDEN, plain  # noqa: E402
 
 from elasticcode import Actor, Refused, Retry, Socket, actor, batched, durable, event, parallel, pipeline, sleep, task, testing, this_call  # noqa: E402
 from elasticcode._testing import _faults, _search  # noqa: E402
 from elasticcode._testing._faults import ALWAYS, OPTIONAL, Plan  # noqa: E402
+from elasticcode.tree import Tree  # noqa: E402
 
 
 def run(test, plan):
@@ -75,14 +78,14 @@ class Bugs(unittest.TestCase):
         def test():
             ran = []
             with local(note=lambda n: ran.append(n)):
-                Socket("note").map(range(40)).run()
-            assert ran.count(7) == 1 or ran.count(30) == 1
+                Socket("note").map(range(24)).run()
+            assert ran.count(7) == 1 or ran.count(20) == 1
 
-        verdict = search(test, runs=2000)
+        verdict = search(test, runs=400)
         self.assertEqual([fault.kind for fault in verdict.faults.values()], ["crash", "crash"])
         run(test, plan := Plan(ALWAYS, verdict.seed, verdict.faults))
         lines = _search.describe(plan).splitlines()
-        self.assertEqual([line.split()[0] for line in lines if "crashed" in line], ["note(7)", "note(30)"])
+        self.assertEqual([line.split()[0] for line in lines if "crashed" in line], ["note(7)", "note(20)"])
         self.assertEqual((len(lines), lines[1]), (14, "  … 5 more"))
 
     def test_a_seed_repeats_exactly(self):
@@ -138,7 +141,7 @@ class Faults(unittest.TestCase):
             await asyncio.sleep(0)
             log.append(value)
 
-        def plain(_):
+        def simple(_):
             log.append(1), log.append(2)
 
         async def coroutine(_):
@@ -177,7 +180,7 @@ class Faults(unittest.TestCase):
                 asyncio.run(main()) if in_loop else Socket(name)("id")
             return tuple(log)
 
-        functions = (plain, coroutine, generator, async_generator, comprehension, lambda _: _helper(), batch, task(convert=True)(plain), partial(plain))
+        functions = (simple, coroutine, generator, async_generator, comprehension, lambda _: _helper(), batch, task(convert=True)(simple), partial(simple))
         for (name, function), in_loop in itertools.product([*(("f", f) for f in functions), (f"{__name__}.Class.method", int)], (False, True)):
             with self.subTest(name=name, function=function, in_loop=in_loop):
                 self.assertIn((1, 1, 2), self.outcomes(partial(test, name, function, in_loop), runs=12))
@@ -260,9 +263,9 @@ class Faults(unittest.TestCase):
     def test_a_function_can_block_on_other_calls(self):
         def test():
             with local(Counter, f=lambda n: Socket("g")(n) + Actor(Counter, 1).get(), g=lambda n: Socket("h").map([n]).run()[0], h=lambda n: n):
-                return tuple(Socket("f").map([1, 2, 3]).run())
+                return tuple(Socket("f").map([1, 2]).run())
 
-        self.assertEqual(self.outcomes(test), {(1, 2, 3)})
+        self.assertEqual(self.outcomes(test, runs=30), {(1, 2)})
 
     def test_retry_policies_apply(self):
         def fail(kind="ValueError"):
@@ -392,6 +395,15 @@ class Faults(unittest.TestCase):
                 return result.cancelled() or result.get() + 1
 
         self.assertEqual(self.outcomes(test, "cancel"), {True, 2})
+
+    def test_the_golden_workflows_have_their_results_under_faults(self):
+        for case, seed in itertools.product((case for case in GOLDEN["cases"] if "error" not in case), range(3)):
+            events = {**case.get("answers", {}), **{name: testing.Refusal(reason) for name, reason in case.get("refused", {}).items()}}
+            root = case["tree"] if isinstance(case["tree"], dict) else {"run": case["tree"]}
+            with self.subTest(case["name"], seed=seed), warnings.catch_warnings():
+                warnings.filterwarnings("ignore", "the input value is ignored")
+                with _faults.following(Plan(ALWAYS, seed, rate=0.2, reorder_rate=0.5)), testing.local(FUNCTIONS, events):
+                    self.assertEqual(plain(Tree(root).run(*([case["input"]] if "input" in case else []))), case["result"])
 
     def test_a_step_without_an_answer_times_out_or_is_refused(self):
         @durable

@@ -11,6 +11,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SDK = Path(__file__).resolve().parents[1]
+INSTALLED = SDK.parents[1] / "bin/pytest/bin/pytest"
+PYTHON = INSTALLED.with_name("python") if INSTALLED.exists() else importlib.util.find_spec("pytest") and sys.executable
 
 TESTS = """
 import itertools, unittest
@@ -116,7 +118,7 @@ def test_lasting_network(lasting):
 """
 
 
-@unittest.skipIf(importlib.util.find_spec("pytest") is None, "SKIPPED: needs pytest")
+@unittest.skipUnless(PYTHON, "SKIPPED: needs pytest; run make pytest-env")
 class Marker(unittest.TestCase):
     def pytest(self, files, *options):
         """Returns pytest's output, and the failures and errors of each test."""
@@ -124,7 +126,7 @@ class Marker(unittest.TestCase):
             for name, text in files.items():
                 Path(folder, name).write_text(text, "utf-8")
             environment = {**os.environ, "PYTHONPATH": str(SDK), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-            command = [sys.executable, "-B", "-m", "pytest", "-p", "elasticcode._pytest", "--strict-markers", "-Werror", "--junitxml=report.xml", *options]
+            command = [PYTHON, "-B", "-m", "pytest", "-p", "elasticcode._pytest", "--strict-markers", "-Werror", "--junitxml=report.xml", *options]
             done = subprocess.run(command, cwd=folder, env=environment, input="continue\n", capture_output=True, encoding="utf-8", timeout=600)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
             cases = ElementTree.parse(Path(folder, "report.xml")).iter("testcase")
@@ -164,6 +166,17 @@ class Marker(unittest.TestCase):
         seed = re.search(r"--flow-seed (\d+)", output)[1]
         self.assertEqual(self.pytest({"test_it.py": TESTS}, only, "--tb=short", "--flow-seed", seed)[1], found)
         self.assertEqual(self.pytest({"test_it.py": TESTS}, only, "--flow-seed", "0")[1], {"test_bug": ""})
+
+    def test_the_guide_and_the_readme_work_as_shown(self):
+        guide, readme = ((SDK.parents[1] / page).read_text("utf-8") for page in ("docs/guides/testing.md", "README.md"))
+        files = {name: text for text, name in re.findall(r"```python\n(# (\w+\.py)\n.*?)```", guide, re.S)}
+        shown = re.search(r"\$ pytest\n\.\.\.\n(.*?)```", guide, re.S)[1]
+        parts = re.split(r"\.\.\.\n|(?<=--flow-seed )\d+", shown)  # the seed depends on the version of Python
+        self.assertRegex(self.pytest(files)[0], re.compile(".*".join(map(re.escape, parts)), re.S))
+        self.assertIn(shown, readme)
+        self.assertIn(files["test_orders.py"].rpartition("\n\n")[2], readme)
+        files["orders.py"] = files["orders.py"].replace("bank.charge(order)", re.search(r"`(bank.charge\(.*)`", guide)[1])
+        self.assertEqual(self.pytest(files)[1], {"test_charged_once": ""})
 
 
 if __name__ == "__main__":

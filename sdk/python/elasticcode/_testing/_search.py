@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Callable, NamedTuple
 
-from ._faults import Entry, Fault, Offer, Plan, Point
+from ._faults import END, Entry, Fault, Offer, Plan, Point
 
 Run = Callable[[Plan], str]  # runs the test with a plan, and returns its failure, or "" if it passes
 
@@ -14,7 +14,7 @@ RUNS = 200
 _FAULTS_PER_RUN = (1, 2, 4, 8)  # on average
 _REORDER_RATES = (0.0, 0.2, 0.5)
 _MAX_RATE = 0.3
-_MAX_LINES = 30  # of a log that is printed in full
+_MAX_LINES = 20  # of a log that is printed in full
 _CONTEXT = 2  # lines around each fault of a longer log
 _VERBS = {"error": "got ConnectionError", "timeout": "timed out", "cancel": "was cancelled", "reorder": "was delayed"}
 
@@ -43,7 +43,7 @@ def search(run: Run, kinds: Collection[str], seeds: Iterable[int]) -> Verdict:
         if failure := run(plan):
             if not run(Plan(kinds, seed, plan.injected)):
                 return Verdict(problem=f"{nondeterministic(seed, failure)}\n{describe(plan)}")
-            return _shrink(run, kinds, Verdict(failure, seed, plan.injected))
+            return _move_into_bodies(run, kinds, _shrink(run, kinds, Verdict(failure, seed, plan.injected)), [*baseline.offers, *plan.offers])
     return Verdict()
 
 
@@ -86,6 +86,18 @@ def _shrink(run: Run, kinds: Collection[str], found: Verdict) -> Verdict:
                 break
         else:
             size //= 2
+    return found
+
+
+def _move_into_bodies(run: Run, kinds: Collection[str], found: Verdict, offers: Sequence[Offer]) -> Verdict:
+    """Moves each fault at the end of an attempt to the function's last call, if possible. The report then has a line."""
+    for end, fault in [(point, fault) for point, fault in found.faults.items() if point.position == END]:
+        points = [offer.point for offer in offers if (offer.point.call, offer.fault) == (end.call, fault)]
+        last = next((point for point, following in zip(points, points[1:]) if following == end), None)
+        if last is not None and last not in found.faults:
+            plan = Plan(kinds, found.seed, {**_without(found.faults, [end]), last: fault})
+            if (failure := run(plan)) and len(plan.injected) == len(found.faults):
+                found = _shrink(run, kinds, Verdict(failure, found.seed, plan.injected))
     return found
 
 
