@@ -318,15 +318,16 @@ class Faults(unittest.TestCase):
         self.assertEqual(self.outcomes(test, "error"), {2, "caught", "ConnectionError"})
 
     def test_a_timeout_comes_before_or_after_the_effect(self):
-        def test(send):
+        def test(send, **settings):
             service = Service()
-            with local(f=lambda: service.do(1, key=1)):
+            with local(f=task(**settings)(lambda: service.do(1, key=1))):
                 error = send().exception()
             return error and error.type, len(service.done)
 
         for send in (Socket("f").options(timelimit=5).submit, pipeline([Socket("f")]).options(timeout=5).submit):
             self.assertEqual(self.outcomes(partial(test, send), "timeout"), {(None, 1), ("timeout", 0), ("timeout", 1)})
-        self.assertEqual(self.outcomes(partial(test, Socket("f").submit), "timeout"), {(None, 1)})
+        for settings, count in ({}, 1), ({"time_limit": "5s"}, 3), ({"timelimit": 5}, 3):
+            self.assertEqual(len(self.outcomes(partial(test, Socket("f").submit, **settings), "timeout")), count)
 
     def test_a_time_limit_applies_in_every_spelling(self):
         def test(spelling):

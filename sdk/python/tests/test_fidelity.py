@@ -5,6 +5,7 @@ node: every attempt waits at each cue, until the test lets it continue, raise or
 """
 
 import contextlib
+import itertools
 import json
 import os
 import select
@@ -28,7 +29,8 @@ from elasticcode import Actor, Result, Socket, testing  # noqa: E402
 from elasticcode._testing import _faults, _search, _turns  # noqa: E402
 from elasticcode._testing._faults import ALWAYS, OPTIONAL, Entry, Plan  # noqa: E402
 
-KINDS = (*ALWAYS, *OPTIONAL)
+# The schedules take turns with these sets of faults. Few positions have a timer, so timeouts also get a set without crashes.
+KINDS = [(*ALWAYS, *OPTIONAL), ("reorder", "timeout"), (*ALWAYS, "error"), (*ALWAYS, "cancel"), (*ALWAYS, "timeout")]
 SEEDS = range(1, 1 + 7 * int(os.environ.get("FLOW_SCHEDULES", 50)), 7)  # spreads the single faults over the program
 TURN = "turn"
 NEVER = 3600  # seconds
@@ -56,6 +58,16 @@ def run_locally(plan):
         result.exception()
         state = local.state(Actor("cued_work.Ledger", "local")) or {"entries": 0}
         return observation([event for event in plan.log if isinstance(event, dict)], result, state["entries"])
+
+
+def schedules():
+    """Yields the plan of each seed, after its local run, and that run's observation."""
+    baselines = [Plan(kinds) for kinds in KINDS]
+    for baseline in baselines:
+        run_locally(baseline)
+    for seed, baseline in zip(SEEDS, itertools.cycle(baselines)):
+        plan = _search.Planner(baseline.kinds, baseline.offers).plan(seed)
+        yield plan, run_locally(plan)
 
 
 class Conductor:
@@ -99,7 +111,7 @@ class Conductor:
         if entry.kind == "cancel":
             self._result.cancel()
         elif entry.kind in ("crash", "error"):
-            self._reply(b"x" if entry.kind == "crash" else b"e")
+            self._reply(b"x" if entry.kind == "crash" else b"l" if entry.position == _faults.END else b"e")
         elif entry.event in ("stopped", "exceeded its time limit"):
             self._until("the node to stop the attempt", lambda: select.select([self._connection], [], [], 0)[0])
             self._connection = None
@@ -146,20 +158,19 @@ class Fidelity(Deployment):
     def test_seeded_schedules_agree(self):
         self.node.spawn("cued_work", "-w", "4", "--call-cpus", "0.02", directory=CUED)
         self.node.spawn("cued_saga", "--call-cpus", "0.02", directory=CUED)
-        run_locally(baseline := Plan(KINDS))
-        planner, kinds = _search.Planner(KINDS, baseline.offers), set()
-        for seed in SEEDS:
-            with self.subTest(seed=seed):
-                expected = run_locally(plan := planner.plan(seed))
-                own = {fault.kind for fault in plan.injected.values()}
-                kinds |= own
-                for seconds in TIMERS[:-1] if "timeout" in own else ():
+        for plan, expected in schedules():
+            with self.subTest(seed=plan.seed):
+                for seconds in TIMERS[:-1] if any(fault.kind == "timeout" for fault in plan.injected.values()) else ():
                     with contextlib.suppress(AssertionError, OSError):
                         if self.force(plan.log, seconds) == expected:
                             break
                 else:
                     self.assertEqual(self.force(plan.log, TIMERS[-1]), expected)
-        self.assertEqual(kinds, set(KINDS))
+
+    def test_the_schedules_have_every_fault(self):
+        events = {event.event for plan, _ in schedules() for event in plan.log if isinstance(event, Entry) and event.kind}
+        timeouts = {"exceeded its time limit", "a timer of cued_saga.order expired"}
+        self.assertEqual(events, {"crashed", "was delayed", "got ConnectionError", "cued_saga.order was cancelled", *timeouts})
 
 
 if __name__ == "__main__":

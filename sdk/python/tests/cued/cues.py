@@ -6,13 +6,16 @@ import socket
 
 from elasticcode import this_call
 
+# An error that is injected after a function has returned. It has the same name, but the function cannot catch it.
+_LateError = type("ConnectionError", (OSError,), {"__module__": "builtins"})
+
 
 def send(at, cue):
     with socket.create_connection(("127.0.0.1", at)) as connection:
         connection.sendall(json.dumps(cue).encode() + b"\n")
         reply = connection.recv(1)
-    if reply == b"e":
-        raise ConnectionError
+    if reply in (b"e", b"l"):
+        raise ConnectionError if reply == b"e" else _LateError
     if reply != b"c":
         os._exit(1)
 
