@@ -15,7 +15,7 @@ import (
 func TestRequestsRunAsTheProcessor(t *testing.T) {
 	s := access(t, []string{"RUN_TASK proc1"})
 	other := &messages.Object{Id: uuid.NewString(), Name: "other.proc", Kind: messages.Kind_KIND_PROCESSOR, Owner: "admin", Spec: &messages.Object_Processor{
-		Processor: &messages.Processor{Gitrepo: "file:///repo", Module: "pyfi.processors.sample", Concurrency: 2, ResolvedCommit: s.Commit}}}
+		Processor: &messages.Processor{Gitrepo: "file:///repo", Module: "pyfi.processors.sample", Concurrency: 2, ResolvedCommit: s.Commit, RequestedPartition: 2}}}
 	s.Must(messages.Meta, &messages.Create{Object: other, Functions: s.functionsOf(other.Kind)})
 	s.Must(messages.Meta, &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: "other.emit", Kind: messages.Kind_KIND_SOCKET, Owner: "admin",
 		Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "other.proc", Queue: "q", Task: "emit_one"}}}})

@@ -16,6 +16,8 @@ type together struct {
 	by    *messages.By       // the sender of the changes
 
 	records uint32 // audit records so far
+
+	homes map[string]uint32 // see repositoryHomes; nil until it is needed
 }
 
 // nextPlace returns the position of a new plug among those that its entry adds.

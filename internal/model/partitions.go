@@ -114,11 +114,3 @@ func (c *change) checkRequestedPartition(op string, o *messages.Object) *message
 			WithHint("to add partitions, run: flowcli update network --partitions N")
 	}
 }
-
-// partitionFor returns the partition of a new processor.
-func (c *change) partitionFor(o *messages.Object) uint32 {
-	if wants := o.GetProcessor().RequestedPartition; wants != 0 && FeatureLevel(c) >= messages.LevelZones {
-		return wants
-	}
-	return uint32(c.emptiest(o.Kind))
-}

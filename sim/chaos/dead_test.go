@@ -17,8 +17,8 @@ func TestDeadLettersLiveAgain(t *testing.T) {
 	const each = 20
 	l := newLab(t, 3)
 	var sockets []string
-	for _, name := range []string{"near", "far"} {
-		l.processor(name, "-c", "1")
+	for i, name := range []string{"near", "far"} {
+		l.processor(name, "-c", "1", spread(i))
 		sockets = append(sockets, l.socket(name, "add_two"))
 	}
 	parents := map[string]bool{} // ids of the calls that died

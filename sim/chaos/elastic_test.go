@@ -184,15 +184,16 @@ func (l *lab) spawnAll(n int, name func(int) string) {
 	l.t.Helper()
 	began := time.Now()
 	var spawning sync.WaitGroup
-	next := make(chan string)
+	next := make(chan int)
 	for range 4 {
 		spawning.Go(func() {
-			for module := range next {
+			for i := range next {
+				module := name(i)
 				if l.t.Failed() {
 					continue
 				}
 				ctx, cancel := context.WithTimeout(l.t.Context(), soon)
-				out, err := l.w.CLI(ctx, strings.Join(l.w.Addresses(), ","), nil, "spawn", "-g", l.repository, "-m", module)
+				out, err := l.w.CLI(ctx, strings.Join(l.w.Addresses(), ","), nil, "spawn", "-g", l.repository, "-m", module, spread(i))
 				cancel()
 				if err != nil || out.Code != 0 {
 					l.t.Errorf("spawn %s: %v\n%s", module, err, out.Stderr)
@@ -201,7 +202,7 @@ func (l *lab) spawnAll(n int, name func(int) string) {
 		})
 	}
 	for i := range n {
-		next <- name(i)
+		next <- i
 	}
 	close(next)
 	spawning.Wait()

@@ -72,9 +72,9 @@ func TestExplainNamesTheTrueCause(t *testing.T) {
 	l.processorIs("broken", "failed")
 	add("builds", l.setUp("builds", slowly))
 	l.processor("main", "--retries", "3", "--retry-delay", "1h")
-	l.processor("other")
+	l.processor("other", spread(1))
 	l.processor("still")
-	l.processor("shut")
+	l.processor("shut", spread(1))
 	for _, name := range []string{"builds", "still"} {
 		l.socket(name, "do_this")
 	}

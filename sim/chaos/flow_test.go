@@ -34,8 +34,8 @@ func TestFlowRows(t *testing.T) {
 func (f flowTest) rows(repository string) {
 	t := f.T
 	f.cli("add", "queue", "-n", "q")
-	for _, name := range []string{"near", "far"} {
-		f.cli("add", "processor", "-n", name, "-g", repository, "-m", "pyfi.processors.sample", "-c", "1")
+	for i, name := range []string{"near", "far"} {
+		f.cli("add", "processor", "-n", name, "-g", repository, "-m", "pyfi.processors.sample", "-c", "1", spread(i))
 	}
 	for _, from := range []string{"near", "far"} {
 		t.Run("rows 11 to 13 from "+from, func(t *testing.T) { f.with(t).gateRows(from) })

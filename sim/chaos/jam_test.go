@@ -94,7 +94,7 @@ func (j *jam) batch(ctx context.Context, c *client.Client, source string, n int)
 func (j *jam) wire() {
 	code := stormRepository(j.t, j.w.Dir)
 	for i := range 4 {
-		j.cli("add", "processor", "-n", fmt.Sprint("p", i), "-g", code, "-m", "storm", "-c", "1", "--retries", "1", "--retrydelay", "20ms")
+		j.cli("add", "processor", "-n", fmt.Sprint("p", i), "-g", code, "-m", "storm", "-c", "1", "--retries", "1", "--retrydelay", "20ms", spread(i))
 	}
 	j.cli("add", "queue", "-n", "jam", "-t", "direct", "--max-length", jamBound)
 	j.ends = []string{j.socket("end.a", "jam", "work"), j.socket("end.b", "jam", "work")}

@@ -71,6 +71,10 @@ func (l *lab) processor(name string, flags ...string) {
 	l.cli(append([]string{"add", "processor", "-n", name, "-g", l.repository, "-m", sample}, flags...)...)
 }
 
+// spread returns the flag that puts a test's i-th processor in partition 1 or 2, in turn. Without it,
+// all processors of a repository share a partition.
+func spread(i int) string { return fmt.Sprint("--partition=", 1+i%2) }
+
 // socket puts a function of a processor behind a socket, PROCESSOR.FUNCTION.
 func (l *lab) socket(processor, function string, flags ...string) string {
 	l.t.Helper()

@@ -38,8 +38,8 @@ func largeText(name string, size int) string {
 func TestLargeValues(t *testing.T) {
 	drill(t)
 	l := newLab(t, 3)
-	for _, name := range []string{"near", "far"} { // in different partitions
-		l.processor(name, "-c", "1")
+	for i, name := range []string{"near", "far"} {
+		l.processor(name, "-c", "1", spread(i))
 	}
 	source, target := l.socket("near", "emit_one"), l.socket("far", "emit_one")
 	l.cli("add", "plug", "-n", "on", "-q", "q", "-s", source, "-t", target)

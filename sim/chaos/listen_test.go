@@ -50,8 +50,8 @@ func (l *lab) listen(node *Node, m *messages.ListenRequest) *ear {
 // partitions once, over the death of a leader; what waits says why.
 func TestListenAndExplain(t *testing.T) {
 	l := newLab(t, 3)
-	l.processor("near")
-	l.processor("far")
+	l.processor("near", spread(0))
+	l.processor("far", spread(1))
 	sockets := []string{l.socket("near", "do_something"), l.socket("far", "do_something")}
 	for _, s := range sockets {
 		l.gives(s, `"x"`, `"TEXT:x"`)

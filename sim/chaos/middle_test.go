@@ -46,7 +46,7 @@ type middle struct {
 func (m *middle) wire() {
 	m.cli("add", "queue", "-n", "all", "-t", "fanout")
 	for i, name := range []string{"near", "far"} {
-		m.processor(name, "-c", "1")
+		m.processor(name, "-c", "1", spread(i))
 		m.fails = append(m.fails, m.socket(name, "fail"))
 		for k := range middleSockets / 2 {
 			socket := fmt.Sprint("all.", 2*k+i)

@@ -170,7 +170,7 @@ func storeRelease(t *testing.T, dir string) {
 	l.cli("add", "queue", "-n", "q", "-t", "direct")
 	l.cli("add", "queue", "-n", "brief", "-t", "direct", "--message-ttl", "1ms")
 	l.processor("p")
-	l.processor("idle")
+	l.processor("idle", spread(1))
 	sum := l.socket("p", "add_two")
 	for _, side := range []string{"one", "two"} {
 		l.cli("add", "plug", "-n", side, "-q", "q", "-s", l.socket("p", "emit_"+side), "-t", sum, "--argument", side)

@@ -114,7 +114,7 @@ func TestSagasAndActorsSurviveKillsAndDeployments(t *testing.T) {
 	s := &shop{storm: &storm{lab: newLab(t, 3, "--cpus", "4"), random: rand.New(rand.NewPCG(1, 2))}, accounts: 10 * rounds,
 		ops: map[string][]audit.Operation{}, sent: map[string]int64{}}
 	s.commit(s.repository, "bank.py", bankCode)
-	s.cli("spawn", "-g", s.repository, "-m", "bank", "-n", "bank", "-w", "3")
+	s.cli("spawn", "-g", s.repository, "-m", "bank", "-n", "bank", "-w", "3", spread(0))
 	backup := filepath.Join(t.TempDir(), "flow.flowbak")
 	var saved *shop
 	var nodes, workers int
@@ -170,7 +170,7 @@ func (s *shop) insist(args ...string) {
 
 func (s *shop) deploy(release int) {
 	s.commit(s.repository, "orders.py", fmt.Sprintf(ordersCode, release))
-	s.insist("spawn", "-g", s.repository, "-m", "orders", "-n", "orders", "-w", "3")
+	s.insist("spawn", "-g", s.repository, "-m", "orders", "-n", "orders", "-w", "3", spread(1))
 }
 
 // order starts a round's sagas, and waits until the first has run a turn on the round's release.

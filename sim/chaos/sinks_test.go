@@ -253,8 +253,8 @@ func TestEachEndedCallArrivesInEachSink(t *testing.T) {
 	sinks := sinkServers(t)
 	l := newLab(t, 3)
 	var sockets []string
-	for _, processor := range []string{"p", "r"} { // one per partition
-		l.processor(processor, "-c", "2")
+	for i, processor := range []string{"p", "r"} {
+		l.processor(processor, "-c", "2", spread(i))
 		sockets = append(sockets, l.socket(processor, "type_of"), l.socket(processor, "do_this"))
 	}
 	cli(t, l.w, l.w.Nodes[0].Address(), sinktest.Password, "add", "secret", "theirs")

@@ -110,7 +110,7 @@ func TestSlotsOfADeadNodeMove(t *testing.T) {
 	for node := range l.slots("solo", 1, cpus) {
 		home = node
 	}
-	l.processor("p", "--concurrency", "4")
+	l.processor("p", "--concurrency", "4", spread(1))
 	l.slots("p", 4, cpus)
 	l.processor("pinned", "-h", home)
 	l.worker("pinned", home)

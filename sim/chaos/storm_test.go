@@ -103,7 +103,7 @@ func TestStorm(t *testing.T) {
 func (s *storm) wire() {
 	code := stormRepository(s.t, s.w.Dir)
 	for i := range 4 {
-		s.cli("add", "processor", "-n", fmt.Sprint("p", i), "-g", code, "-m", "storm", "-c", "1", "--retries", "1", "--retrydelay", "50ms")
+		s.cli("add", "processor", "-n", fmt.Sprint("p", i), "-g", code, "-m", "storm", "-c", "1", "--retries", "1", "--retrydelay", "50ms", spread(i))
 	}
 	layer := func(n int, function string, flags ...string) (names []string) {
 		for range n {

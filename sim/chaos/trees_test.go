@@ -80,8 +80,8 @@ func TestRandomTrees(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"near", "far"} {
-		s.cli("add", "processor", "-n", name, "-g", repository, "-m", "trees", "-c", "3", "--retries", "1", "--retrydelay", "50ms")
+	for i, name := range []string{"near", "far"} {
+		s.cli("add", "processor", "-n", name, "-g", repository, "-m", "trees", "-c", "3", "--retries", "1", "--retrydelay", "50ms", spread(i))
 	}
 	for _, socket := range treesFlow.Sockets {
 		s.cli("add", "socket", "-n", socket.Name, "-q", "q", "-pn", strings.Split(socket.Name, ".")[0], "-t", socket.Function)

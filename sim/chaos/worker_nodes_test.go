@@ -108,7 +108,7 @@ func TestWorkerNodesComeAndGo(t *testing.T) {
 	f.join(size / 2)
 	f.commit(f.repository, "held.py", waitsForFile)
 	f.cli("spawn", "-g", f.repository, "-m", "held")
-	f.processor("p", "--concurrency", fmt.Sprint(size))
+	f.processor("p", "--concurrency", fmt.Sprint(size), spread(1))
 	socket := f.socket("p", "do_something")
 	prefix := strings.TrimSuffix(strings.TrimPrefix(f.run(socket, `"x"`, "finished").GetResult(), `"`), `x"`)
 

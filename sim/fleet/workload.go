@@ -58,7 +58,8 @@ func (f *fleet) addProcessor(name string, slots int) {
 	p := &processor{socket: f.newID(4), slots: slots}
 	f.propose(f.meta, &messages.Create{Functions: []*messages.Function{{Name: "work"}},
 		Object: &messages.Object{Id: f.newID(4), Name: name, Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{
-			Gitrepo: "https://example.org/app", Module: "app", ResolvedCommit: commit, Concurrency: int32(slots)}}}})
+			Gitrepo: "https://example.org/app", Module: "app", ResolvedCommit: commit, Concurrency: int32(slots),
+			RequestedPartition: uint32(1 + len(f.processors)%partitions)}}}})
 	f.propose(f.meta, &messages.Create{Object: &messages.Object{Id: p.socket, Name: name + ".work", Kind: messages.Kind_KIND_SOCKET,
 		Spec: &messages.Object_Socket{Socket: &messages.Socket{Queue: "calls", Processor: name, Function: "work"}}}})
 	if o, ok := model.Get(f.meta.state, messages.Kind_KIND_PROCESSOR, name); ok {

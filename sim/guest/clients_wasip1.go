@@ -142,7 +142,22 @@ func (l load) objects() []*messages.Object {
 	if l.flow.Stateful > 0 && !upgrading() {
 		all = append(all, statefulObjects()...)
 	}
+	if !upgrading() { // the older release rejects the field, and spreads processors anyway
+		spreadProcessors(all)
+	}
 	return all
+}
+
+// spreadProcessors puts processors in partitions 1 and 2 in turn. They have the same repository, so
+// they would otherwise share a partition.
+func spreadProcessors(all []*messages.Object) {
+	var n uint32
+	for _, o := range all {
+		if p := o.GetProcessor(); p != nil {
+			p.RequestedPartition = 1 + n%2
+			n++
+		}
+	}
 }
 
 // scheduled adds the schedule that a socket has, if any: whole seconds apart.

@@ -15,7 +15,7 @@ import (
 // Module is the name of the application's module.
 const Module = "stateful"
 
-// Processors both serve Module, usually in different partitions.
+// Processors both serve Module, in different partitions.
 var Processors = []string{"shop", "bank"}
 
 // Slots is the concurrency of each processor.

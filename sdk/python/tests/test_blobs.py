@@ -189,7 +189,7 @@ class OnNode(Shared, Deployment):
         case.setUp()
         case.commit({"blob_functions.py": Path(blob_functions.__file__).read_text(), "shell.sh": SCRIPT})
         case.flowcli("spawn", "-g", ".", "--module", "blob_functions", "-w", "4", "--call-cpus", "0.1")
-        case.flowcli("spawn", "-g", ".", "--module", "shell")
+        case.flowcli("spawn", "-g", ".", "--module", "shell", "--partition", "2")
 
     def test_async_functions_share_a_process(self):
         self.assertTrue(socket("is_concurrent")())

@@ -361,7 +361,7 @@ class Node(unittest.TestCase):
                     self.assertEqual(plain(sent.get(60)), case["result"])
 
     def test_a_functions_submissions_are_durable_when_it_ends(self):
-        subprocess.run([str(BIN / "flowcli"), "spawn", "-g", self.repository, "-m", "sends"], check=True, capture_output=True)
+        subprocess.run([str(BIN / "flowcli"), "spawn", "-g", self.repository, "-m", "sends", "--partition", "1"], check=True, capture_output=True)
         call = Socket("sends.send").submit(300)
         call.get()
         run = self.network.ask("Tasks/ListCalls", {"tracking": call.id, "rows": 1, "page": 1})

@@ -86,7 +86,7 @@ class Network:
         self.processors = {name: f"{name}.functions" for name in _PROCESSORS}
         if CELERY.with_name("celery").exists():
             (packages,) = CELERY.parents[1].glob("lib/*/site-packages")
-            self.node.flowcli("spawn", *shared, "--celery", "tasks", "-n", "celery", "-w", 1, "--python", CELERY, "--env", f"PYTHONPATH={packages}")
+            self.node.flowcli("spawn", *shared, "--celery", "tasks", "-n", "celery", "--partition", 1, "-w", 1, "--python", CELERY, "--env", f"PYTHONPATH={packages}")
             self.processors["celery"] = "celery"
         self.control("pause", "idle")
 
