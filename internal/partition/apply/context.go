@@ -19,12 +19,14 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/slot"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 
 // Recent is the state that is cached between entries. See package cache.
 type Recent struct {
 	Calls      call.Recent
+	Pages      workflow.PageCache
 	ids        cache.IDs
 	sockets    socket.Configs
 	processors processor.Configs

@@ -66,7 +66,7 @@ func Advance(ctx *apply.Context) {
 
 func open(ctx *apply.Context, place uint64, budget *int) *workflow.Engine {
 	e := workflow.Open(ctx.Tx, values.OfWorkflows{Ctx: ctx}, place, ctx.Now, budget)
-	e.Level = ctx.Partition.Level
+	e.Level, e.Cache = ctx.Partition.Level, &ctx.Recent.Pages
 	return e
 }
 

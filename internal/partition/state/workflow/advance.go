@@ -104,9 +104,9 @@ func (e *Engine) call(s Step, input []byte) {
 func (e *Engine) begin(s Step, input []byte) {
 	*e.budget--
 	if e.hidden(s.Part) {
-		e.keepSource(s) // the next step's input comes from the same call as this one's
+		e.keepEvaluationSource(s) // the next step's input comes from the same call as this one's
 	}
-	e.out.Begin = append(e.out.Begin, Begin{Step: s, Part: e.part(s.Part), Path: e.path(s), Input: input, Variables: e.variables(s.Part, input), Takes: e.takes(s),
+	e.out.Begin = append(e.out.Begin, Begin{Step: s, Part: e.partToBegin(s.Part), Path: e.path(s), Input: input, Variables: e.variables(s.Part, input), Takes: e.takes(s),
 		Pinned: e.state.Pinned, Source: e.Source, First: e.state.Ended == 0, Last: e.isLast(s.Part)})
 }
 

@@ -78,6 +78,9 @@ func Check(view kv.View, place uint64) (steps []Step, errs []error) {
 			wrong("list %d has %d of %d members running and %d ended", n, l.UnderWay, l.Members, l.Ended)
 		}
 	}
+	if e.state.NothingDeferred && (has(view, clearing, place) || has(view, hungries, place) || has(view, held, place)) {
+		wrong("the workflow has deferred work, but its state says that it has none")
+	}
 	switch {
 	case e.state.Over && (len(open) > 0 || e.state.Step != 0):
 		wrong("the workflow has ended but has %d open lists and step %d", len(open), e.state.Step)

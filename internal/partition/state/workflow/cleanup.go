@@ -15,7 +15,7 @@ func (e *Engine) clear(from, to uint32) {
 		return
 	}
 	e.clearLists(from, to)
-	e.tx.Set(key(clearing, e.place, from), binary.BigEndian.AppendUint32(nil, to))
+	e.keepDeferred(key(clearing, e.place, from), binary.BigEndian.AppendUint32(nil, to))
 	e.clearMore()
 }
 
@@ -110,6 +110,7 @@ func (e *Engine) stops(s Step) {
 	if _, held := e.unhold(s); held {
 		return
 	}
+	e.dropEvaluationSource(s)
 	p := e.part(s.Part)
 	waits := p.Kind == messages.PartKind_PART_SLEEP || p.Kind == messages.PartKind_PART_EVENT
 	if waits && (s.Part == e.state.Root || e.part(p.Parent).Kind != messages.PartKind_PART_MAP) { // as the body of a map, it runs as a workflow
@@ -152,9 +153,25 @@ func (e *Engine) due() (parts []uint32) {
 	return parts
 }
 
-// waits reports whether Continue has work to do.
+// keepDeferred sets a key that leaves work for Continue.
+func (e *Engine) keepDeferred(key, value []byte) {
+	e.state.NothingDeferred = false
+	e.keep(key, value)
+}
+
+// waits reports whether Continue has work to do. If its scans find no keys, it records that in the
+// state, so that later steps skip them.
 func (e *Engine) waits() bool {
-	return e.state.Keeps && (has(e.tx, clearing, e.place) || (has(e.tx, hungries, e.place) || has(e.tx, held, e.place)) && !e.paused())
+	switch {
+	case !e.state.Keeps || e.state.NothingDeferred:
+		return false
+	case has(e.tx, clearing, e.place):
+		return true
+	case has(e.tx, hungries, e.place) || has(e.tx, held, e.place):
+		return !e.paused()
+	}
+	e.state.NothingDeferred = e.Level >= messages.LevelPointReads
+	return false
 }
 
 // Waits reports whether Continue has work to do for the workflow at a position.

@@ -106,8 +106,10 @@ type Engine struct {
 	Level  uint32                  // feature level of the partition
 	Source []byte                  // ID of the call whose result is being forwarded, or nil
 	Call   Outcome                 // of the step that Ended is called for
+	Cache  *PageCache              // may be nil
 	pages  map[uint32][]*messages.Part
-	fills  []uint32 // stack of lists that may have capacity for more members
+	copies map[uint32]*messages.Part // see partToBegin
+	fills  []uint32                  // stack of lists that may have capacity for more members
 	next   []move
 	out    Out
 }

@@ -96,7 +96,7 @@ func (e *Engine) fill(n uint32) {
 		return
 	}
 	if *e.budget <= 0 || e.paused() {
-		e.keep(hungryKey(e.place, n), nil)
+		e.keepDeferred(hungryKey(e.place, n), nil)
 		if e.paused() {
 			e.markPendingOnResume()
 		}

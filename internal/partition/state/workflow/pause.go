@@ -57,7 +57,7 @@ func (e *Engine) markPendingOnResume() { e.tx.Set(restingKey(e.state.Tree, e.pla
 // hold holds a step until the workflow resumes. The step counts as running.
 func (e *Engine) hold(s Step, input []byte) {
 	e.values.Name(messages.References(input))
-	e.keep(heldKey(e.place, s), input)
+	e.keepDeferred(heldKey(e.place, s), input)
 	e.keepSource(s)
 	e.markPendingOnResume()
 }

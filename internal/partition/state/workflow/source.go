@@ -1,5 +1,7 @@
 package workflow
 
+import "github.com/elasticcode/flow/messages"
+
 // A step records the call that produced its input. Within a command that call is Engine.Source. If
 // the value waits for a later command (in a list, a sleep, an event or a pause), its source is
 // stored with it.
@@ -9,6 +11,23 @@ func sourceKey(place uint64, s Step) []byte { return key(sources, place, s.Part,
 func (e *Engine) keepSource(s Step) {
 	if len(e.Source) > 0 {
 		e.keep(sourceKey(e.place, s), e.Source)
+	}
+}
+
+// keepEvaluationSource is keepSource for a hidden step. The key is deleted when the step ends or is
+// stopped, so the workflow need not scan for it later.
+func (e *Engine) keepEvaluationSource(s Step) {
+	if e.Level < messages.LevelPointReads {
+		e.keepSource(s)
+	} else if len(e.Source) > 0 {
+		e.tx.Set(sourceKey(e.place, s), e.Source)
+	}
+}
+
+// dropEvaluationSource deletes the source of a step that is stopped, if the step is hidden.
+func (e *Engine) dropEvaluationSource(s Step) {
+	if e.Level >= messages.LevelPointReads && e.hidden(s.Part) {
+		e.tx.Delete(sourceKey(e.place, s))
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/state/codec"
@@ -105,12 +107,26 @@ func (e *Engine) part(n uint32) *messages.Part {
 		if !found {
 			codec.Fail("workflow %d: the page of part %d is missing", e.place, n)
 		}
-		some := new(messages.Parts)
-		decode(value, some)
-		page = some.Parts
+		page = e.Cache.decode(value)
 		e.pages[n/pageParts] = page
 	}
 	return page[n%pageParts]
+}
+
+// partToBegin returns a part for a Begin. The named arguments of its call are shared with the part, and
+// a large one is later replaced by a reference. That must not change a cached page.
+func (e *Engine) partToBegin(n uint32) *messages.Part {
+	p := e.part(n)
+	if len(p.GetArguments().GetNamed()) == 0 {
+		return p
+	}
+	if e.copies[n] == nil {
+		if e.copies == nil {
+			e.copies = map[uint32]*messages.Part{}
+		}
+		e.copies[n] = proto.CloneOf(p)
+	}
+	return e.copies[n]
 }
 
 // path returns the path of a part as users see it.
