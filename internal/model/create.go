@@ -12,6 +12,7 @@ func (c *change) create(m *messages.Create) *messages.Error {
 		return messages.Errorf(messages.Invalid, "add object", "", "the command contains no object")
 	}
 	op := "add " + o.Kind.Word()
+	o = c.withEvaluatorSettings(o)
 	check, refusal := c.checker(op, o)
 	if refusal != nil {
 		return refusal
@@ -37,6 +38,9 @@ func (c *change) create(m *messages.Create) *messages.Error {
 	}
 	fresh := &messages.Object{Id: o.Id, Name: o.Name, Kind: o.Kind, Owner: o.Owner, Spec: clone(o).Spec,
 		Status: Ready, RequestedStatus: Ready, Enabled: true}
+	if c.isEvaluatorCopy(o) {
+		fresh.Enabled = o.Enabled
+	}
 	if o.Kind == messages.Kind_KIND_PROCESSOR {
 		fresh.RequestedStatus = o.RequestedStatus
 		c.chooseConcurrency(fresh.GetProcessor(), m.Functions)

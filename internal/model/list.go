@@ -60,14 +60,11 @@ func ListSeen(view kv.View, kind messages.Kind, filter Filter, seen func(*messag
 	}
 	omitted := unlisted(view, kind)
 	if filter == (Filter{}) && seen == nil {
-		if total = counted(view, kindCount(kind)); omitted != "" {
-			total--
-		}
-		return pageAfter(view, kind, start, limit, omitted), total
+		return pageAfter(view, kind, start, limit, omitted), counted(view, kindCount(kind)) - len(omitted)
 	}
 	accept := filter.on(view)
 	for name, o := range filter.among(view, kind) {
-		if o.Id == omitted || !accept(o) || seen != nil && !seen(o) {
+		if slices.Contains(omitted, o.Id) || !accept(o) || seen != nil && !seen(o) {
 			continue
 		}
 		total++
@@ -89,13 +86,13 @@ func Among(view kv.View, kind messages.Kind, ids []string, filter Filter) (found
 	return found
 }
 
-func pageAfter(view kv.View, kind messages.Kind, start string, limit int, omitted string) (page []*messages.Object) {
+func pageAfter(view kv.View, kind messages.Kind, start string, limit int, omitted []string) (page []*messages.Object) {
 	from, end := nameKey(kind, start), kv.PrefixEnd(nameKey(kind, ""))
 	if start != "" {
 		from = append(from, 0) // the next name that there can be
 	}
 	for _, id := range view.Scan(from, end) {
-		if string(id) == omitted {
+		if slices.Contains(omitted, string(id)) {
 			continue
 		}
 		if page = append(page, load(view, kind, string(id))); len(page) == limit {

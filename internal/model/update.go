@@ -28,7 +28,13 @@ func (c *change) update(m *messages.Update) *messages.Error {
 	case m.Expect != 0 && m.Expect != o.Version:
 		return messages.Errorf(messages.Conflict, op, o.Name, "the object was modified concurrently: its version is %d, not %d", o.Version, m.Expect).
 			WithHint("read the object again and retry")
+	case messages.IsEvaluator(o.Id) && FeatureLevel(c) >= messages.LevelColocation:
+		return c.updateEvaluator(op, o, m)
 	}
+	return c.updateObject(op, o, m)
+}
+
+func (c *change) updateObject(op string, o *messages.Object, m *messages.Update) *messages.Error {
 	fresh := clone(o)
 	if refusal := setFields(op, fresh, m); refusal != nil {
 		return refusal

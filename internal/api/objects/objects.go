@@ -42,7 +42,7 @@ type Service struct {
 	saved   Workflows
 	earlier readings
 
-	evaluator atomic.Uint32 // the partition of the evaluator's socket; 0 until it is known to accept calls
+	evaluators [messages.MaxPartitions + 1]atomic.Pointer[evaluator] // the results of Evaluator, by its argument
 }
 
 // Workflows reads those that are saved in processors without code.

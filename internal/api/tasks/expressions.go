@@ -21,8 +21,9 @@ type Expressions interface {
 
 // Evaluator provides the socket that evaluates the expressions of running workflows.
 type Evaluator interface {
-	// Evaluator returns the socket's partition, and creates the socket if necessary.
-	Evaluator(ctx context.Context) (messages.GroupID, error)
+	// Evaluator returns the socket for the workflows of a partition, and creates it if necessary. If
+	// home is 0, it returns the socket that all partitions share below LevelColocation.
+	Evaluator(ctx context.Context, home messages.GroupID) (socket string, partition messages.GroupID, err error)
 }
 
 var errNoExpressions = messages.Errorf(messages.Invalid, opWorkflow, "", "the workflow contains expressions, but this node was built without support for them")
@@ -44,18 +45,18 @@ func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow) (err e
 
 func evaluates(p *messages.Part) bool { return p.Evaluation != nil }
 
-// addressEvaluations directs a tree's evaluations to the evaluator's socket. It is separate from
-// resolve, because it may create that socket, and checking a workflow must store nothing.
-func (t *Service) addressEvaluations(ctx context.Context, parts []*messages.Part) error {
+// addressEvaluations directs a tree's evaluations to the evaluator for its partition. It is separate
+// from resolve, because it may create that socket, and checking a workflow must store nothing.
+func (t *Service) addressEvaluations(ctx context.Context, home messages.GroupID, parts []*messages.Part) error {
 	if !slices.ContainsFunc(parts, evaluates) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	partition, err := t.Evaluator.Evaluator(ctx)
+	socket, partition, err := t.Evaluator.Evaluator(ctx, home)
 	for _, p := range parts {
 		if evaluates(p) {
-			p.Socket, p.Partition = messages.EvaluatorSocket, uint32(partition)
+			p.Socket, p.Partition = socket, uint32(partition)
 		}
 	}
 	return err

@@ -17,7 +17,7 @@ import (
 // available. Otherwise it is rejected.
 func (w *Workflows) keepSkipped(ctx context.Context, op, subject string, start *messages.StartWorkflow, old *messages.Call) error {
 	parts, r := start.Parts, start.Rerun
-	if err := w.addressEvaluations(ctx, parts); err != nil { // the IDs of their calls are derived from their partition
+	if err := w.addressEvaluations(ctx, 0, parts); err != nil { // see pastRun.call
 		return err
 	}
 	skippedNow := tree.Skipped(parts, r)
@@ -68,7 +68,7 @@ func (w *Workflows) firstToSkip(ctx context.Context, start *messages.StartWorkfl
 		if err != nil || len(tree.Skipped(start.Parts, old.Rerun)) == 0 {
 			break
 		}
-		if w.resolve(ctx, nil, start, len(old.GetArguments().GetPositional()) > 1) != nil || w.addressEvaluations(ctx, start.Parts) != nil { // step IDs are derived from their partitions
+		if w.resolve(ctx, nil, start, len(old.GetArguments().GetPositional()) > 1) != nil || w.addressEvaluations(ctx, 0, start.Parts) != nil { // step IDs are derived from their partitions
 			break
 		}
 		past := &pastRun{parts: start.Parts, old: old, read: read}
@@ -100,10 +100,20 @@ type pastRun struct {
 	err   error // of the first read that failed
 }
 
-// call returns the call of a step, or nil.
+// call returns the call of a step, or nil. An evaluation ran either in the workflow's partition, or in
+// that of the shared evaluator, which its part names.
 func (p *pastRun) call(n uint32) *messages.Call {
-	id := messages.StepID(messages.CallIDFrom(p.old.Id), n, 0, messages.GroupID(p.parts[n].Partition))
-	call, err := p.read(id)
+	home, partition := messages.CallIDFrom(p.old.Id).Partition(), messages.GroupID(p.parts[n].Partition)
+	if evaluates(p.parts[n]) && partition != home {
+		if call := p.callIn(n, home); call != nil {
+			return call
+		}
+	}
+	return p.callIn(n, partition)
+}
+
+func (p *pastRun) callIn(n uint32, partition messages.GroupID) *messages.Call {
+	call, err := p.read(messages.StepID(messages.CallIDFrom(p.old.Id), n, 0, partition))
 	if !errors.Is(err, messages.NotFound) && !errors.Is(err, messages.Gone) {
 		p.err = cmp.Or(p.err, err)
 	}

@@ -222,7 +222,7 @@ func titleOf(parts []*messages.Part) string {
 // stow prepares the network for a workflow. It creates the evaluator if the workflow needs it, and
 // uploads the workflow's large values to its partition. The rest fits one command.
 func (t *Service) stow(ctx context.Context, home messages.GroupID, start *messages.StartWorkflow, client bool) error {
-	if err := t.addressEvaluations(ctx, start.Parts); err != nil {
+	if err := t.addressEvaluations(ctx, home, start.Parts); err != nil {
 		return err
 	}
 	large, err := extractLarge(t.cluster.Level(), start)

@@ -54,7 +54,7 @@ func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
 // openRows returns the current rows of a socket and of the partition's total. A row is nil if the
 // socket's calls are not recorded in it.
 func (ctx *Context) openRows(k *socket.Socket) (own, total *metric.Row) {
-	if ctx.Partition.Level < messages.LevelMetrics || k.Stage == socket.Queue || k.Stage == socket.Workflow || k.ID == messages.EvaluatorSocket {
+	if ctx.Partition.Level < messages.LevelMetrics || k.Stage == socket.Queue || k.Stage == socket.Workflow || messages.IsEvaluator(k.ID) {
 		return nil, nil
 	}
 	own = ctx.openRow(k.Number, &k.Metrics)
