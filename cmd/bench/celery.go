@@ -59,20 +59,50 @@ func celeryOnNetwork(ctx context.Context, o options, celery chaos.Celery, dir st
 		return nil, err
 	}
 	defer w.Close()
-	repository, err := chaos.MakeRepository(ctx, celeryCode, filepath.Join(dir, "shop"))
-	if err != nil {
+	if err := w.deployCelery(ctx, celery); err != nil {
 		return nil, err
 	}
-	addresses := strings.Join(w.Addresses(), ",")
+	return publishCeleryTasks(ctx, o, celery.Python, w.celeryBroker())
+}
+
+func (w *network) celeryBroker() string { return "FLOW_API=" + strings.Join(w.Addresses(), ",") }
+
+func (w *network) deployCelery(ctx context.Context, celery chaos.Celery) error {
+	repository, err := chaos.MakeRepository(ctx, celeryCode, filepath.Join(w.dir, "shop"))
+	if err != nil {
+		return err
+	}
 	spawn := []string{"spawn", "-g", repository, "--celery", "shop", "-w", celeryWorkers, "--min", celeryWorkers}
-	out, err := w.CLI(ctx, addresses, nil, append(spawn, celery.SpawnFlags...)...)
+	out, err := w.CLI(ctx, strings.Join(w.Addresses(), ","), nil, append(spawn, celery.SpawnFlags...)...)
+	if err == nil && out.Code != 0 {
+		err = fmt.Errorf("spawn: %s", out.Stderr)
+	}
+	return err
+}
+
+// celeryCosts measures the rate, CPU time and log entries of Celery tasks, to compare two builds.
+func celeryCosts(ctx context.Context, o options, dir string, r *Report) error {
+	if !o.wants("Celery costs") {
+		return nil
+	}
+	celery, err := chaos.FindCelery(o.bin)
 	if err != nil {
-		return nil, err
+		progress("Celery costs: SKIPPED, %v", err)
+		return nil
 	}
-	if out.Code != 0 {
-		return nil, fmt.Errorf("spawn: %s", out.Stderr)
+	var loads []buildLoad
+	for _, load := range [][2]string{{"groups", "Celery tasks in groups"}, {"results", "Celery tasks with results"}} {
+		loads = append(loads, buildLoad{what: load[1], run: func(ctx context.Context, b build) (Figure, error) {
+			return runCeleryLoad(ctx, celery.Python, b.sdk, b.celeryBroker(), load[0], o.celery)
+		}})
 	}
-	return publishCeleryTasks(ctx, o, celery.Python, "FLOW_API="+addresses)
+	deploy := func(w *network) error { return w.deployCelery(ctx, celery) }
+	for _, n := range o.nodes {
+		if err := compareBuilds(ctx, o, filepath.Join(dir, fmt.Sprint("celery-costs-", n)), n, deploy, loads, r); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func celeryOnRedis(ctx context.Context, o options, python, dir string) ([]Figure, error) {
@@ -127,18 +157,28 @@ func startProcessGroup(c *exec.Cmd) (stop func(), err error) {
 // publishCeleryTasks runs each load of load.py with an environment variable that selects the broker.
 func publishCeleryTasks(ctx context.Context, o options, python, broker string) (figures []Figure, err error) {
 	for _, load := range [][2]string{{"ignored", "Celery tasks without results"}, {"results", "Celery tasks with results"}, {"chords", "Celery tasks in chords"}} {
-		c := exec.CommandContext(ctx, python, "-B", filepath.Join(celeryCode, "load.py"), load[0], strconv.Itoa(o.celery))
-		var stderr strings.Builder
-		c.Env, c.Stderr = append(os.Environ(), "PYTHONPATH="+ownSDK, broker), &stderr
-		out, err := c.Output()
+		f, err := runCeleryLoad(ctx, python, o.sdk, broker, load[0], o.celery)
 		if err != nil {
-			return nil, fmt.Errorf("load.py %s: %w\n%s", load[0], err, &stderr)
+			return nil, err
 		}
-		seconds, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimPrefix(string(out), "halfway")), 64)
-		if err != nil {
-			return nil, fmt.Errorf("read the output of load.py: %w", err)
-		}
-		figures = append(figures, Figure{What: load[1], Done: int64(o.celery), PerSec: float64(o.celery) / seconds})
+		f.What = load[1]
+		figures = append(figures, f)
 	}
 	return figures, nil
+}
+
+// runCeleryLoad runs one load of load.py with the Python package in the folder sdk.
+func runCeleryLoad(ctx context.Context, python, sdk, broker, kind string, tasks int) (Figure, error) {
+	c := exec.CommandContext(ctx, python, "-B", filepath.Join(celeryCode, "load.py"), kind, strconv.Itoa(tasks))
+	var stderr strings.Builder
+	c.Env, c.Stderr = append(os.Environ(), "PYTHONPATH="+sdk, broker), &stderr
+	out, err := c.Output()
+	if err != nil {
+		return Figure{}, fmt.Errorf("load.py %s: %w\n%s", kind, err, &stderr)
+	}
+	var took, used float64
+	if _, err := fmt.Sscan(strings.TrimPrefix(string(out), "halfway"), &took, &used); err != nil {
+		return Figure{}, fmt.Errorf("read the output of load.py: %w", err)
+	}
+	return Figure{Done: int64(tasks), PerSec: float64(tasks) / took, Own: 1e6 * used / float64(tasks)}, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -14,7 +15,7 @@ import (
 const expressionSteps = 10
 
 // expressionLoads compares steps that compute their argument with plain steps. The target is at most
-// 220% of the plain time, both for one workflow at a time and under load.
+// 240% of a plain step's CPU time, both for one workflow at a time and under load.
 func expressionLoads(ctx context.Context, o options, dir string, r *Report) error {
 	if !o.wants("expressions") {
 		return nil
@@ -36,13 +37,15 @@ func expressionLoads(ctx context.Context, o options, dir string, r *Report) erro
 				return w.finishes(ctx, &messages.RunRequest{Workflow: workflow}, 1)
 			}
 			closedLoop(ctx, inFlight, o.each/5, 1, call) // warm up
-			node, workers := w.cpuTime(), w.workersCPU()
-			f := closedLoop(ctx, inFlight, o.each, 1, call)
-			f.CPU = float64((w.cpuTime() - node).Microseconds()) / float64(max(f.Done, 1))
-			f.Workers = float64((w.workersCPU() - workers).Microseconds()) / float64(max(f.Done, 1))
-			f.What = fmt.Sprintf("pipelines of %d %s", expressionSteps, l.what)
-			rates[i], cpu[i] = f.PerSec, f.CPU+f.Workers
-			r.add(1, f)
+			profiled := w.profiles.take(ctx, fmt.Sprintf("%s, %d in flight", l.what, inFlight), o.each)
+			c, err := w.costsOf(ctx, func() (Figure, error) { return closedLoop(ctx, inFlight, o.each, 1, call), nil })
+			if err := errors.Join(err, profiled()); err != nil {
+				return fmt.Errorf("measure %s: %w", l.what, err)
+			}
+			c.What = fmt.Sprintf("pipelines of %d %s", expressionSteps, l.what)
+			rates[i], cpu[i] = c.PerSec, c.totalCPU()
+			r.add(1, c.Figure)
+			r.addResource(1, c.name(), c.entries, "log entries each")
 		}
 		what := fmt.Sprintf("a step with an expression / a plain step, %d in flight", inFlight)
 		addRatio(r, "time of "+what, rates[0], rates[1])

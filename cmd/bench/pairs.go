@@ -13,6 +13,7 @@ import (
 // baseline describes the network that -pairs compares against.
 type baseline struct {
 	bin    string
+	given  bool // -base-bin was set
 	flags  []string
 	sdk    string // directory of another Python package
 	python bool   // run the Python function, regardless of what the other side runs

@@ -60,7 +60,7 @@ func TestCeleryChordsCompleteOnceWhenANodeIsKilled(t *testing.T) {
 	var victim *Node
 	for lines := bufio.NewScanner(stdout); lines.Scan(); {
 		if lines.Text() != "halfway" {
-			t.Logf("%d tasks took %s s", tasks, lines.Text())
+			t.Logf("%d tasks; elapsed and CPU seconds: %s", tasks, lines.Text())
 			continue
 		}
 		// The publishers start with the first node, so prefer that one.
