@@ -40,6 +40,8 @@ from .errors import Refused, RemoteError
 
 __all__ = ["Local", "Node", "Refusal", "Stalled", "local", "node"]
 
+Refusal.__module__ = __name__  # its public name, which pickles and help() use
+
 
 class Local(_client.Here):
     """The in-process network that `local()` yields."""
