@@ -127,7 +127,7 @@ func (c *blobChecker) compare(before, after kv.View) {
 // sync can destroy an attempt's output before it is sealed.
 func (c *blobChecker) checkOutcomes(all ...*messages.Complete) {
 	for _, m := range all {
-		unsealed := c.world.count[faultBadSync]+c.world.count[faultIO] > 0 && strings.Contains(m.Failure.GetMessage(), "output cannot be stored")
+		unsealed := c.world.count[faultBadSync]+c.world.count[faultIO] > 0 && strings.Contains(m.Failure.GetMessage(), " cannot be stored")
 		if m.Failure.GetType() == messages.FailureValueLost && !unsealed {
 			c.fail(promiseBlobReadable, "call %s: %s", messages.CallIDFrom(m.Call), m.Failure.Message)
 		}

@@ -92,9 +92,9 @@ func (f finalState) IsDeadLetter(id messages.CallID) bool {
 }
 
 func (f finalState) State(a audit.Actor) string {
-	for _, view := range f {
+	for group, view := range f {
 		// Only the processor's partition knows the class.
-		if page, err := partition.Actors(view, &messages.ActorsQuery{Processor: a.Processor, Class: standin.Class, ActorId: &a.ID, State: true}); err == nil {
+		if page, err := partition.Actors(view, group, &messages.ActorsQuery{Processor: a.Processor, Class: standin.Class, ActorId: &a.ID, State: true}); err == nil {
 			return page.Actors[0].State
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/outbox"
 	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/standin"
 )
@@ -46,7 +47,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "append", "TURN_CANCELLED"} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "append", "blob", "TURN_CANCELLED"} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -352,6 +353,14 @@ func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (
 		w.counts["miss"]++
 		w.count("partial replay", a.Miss > 1)
 		a = w.afterMiss(p, slot, s, a.Miss)
+	}
+	if w.seed%2 == 0 {
+		a.AddCopies(s.Kind, func(value []byte) []byte {
+			handle := partitiontest.BlobOf(string(value)).Stored()
+			partitiontest.StoreBlobs(func(m proto.Message) *messages.Reply { return w.do(p, m) }, messages.BlobsIn(handle))
+			w.counts["blob"]++
+			return handle
+		})
 	}
 	for batch := range slices.Chunk(a.Appends, 1+w.rng.IntN(3)) {
 		m := &messages.AppendItems{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Number: uint64(len(commands) + 1)}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -80,7 +81,27 @@ func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.
 			refs = append(refs, messages.BlobsIn(n.Value)...)
 		}
 	}
-	return messages.Distinct(refs)
+	return messages.Distinct(slices.Concat(refs, stateBlobsToFetch(env, start.State), messages.BlobsIn(start.Checkpoint)))
+}
+
+// stateBlobsToFetch returns the blobs that a worker needs to load an actor's state. Python downloads a
+// file when a method reads it. Node.js cannot, because a file's path is a synchronous property.
+func stateBlobsToFetch(env *messages.Environment, state []byte) (refs []messages.Reference) {
+	for text := range bytes.SplitSeq(state, []byte(`"`)) { // a stored handle is a string without quotes in it
+		if !messages.HasBlobs(text) {
+			continue
+		}
+		if b, ok := messages.ReadBlob(fmt.Appendf(nil, `"%s"`, text)); ok && (b.Name == "" || env.Language != messages.Python) {
+			refs = append(refs, b.Reference())
+		}
+	}
+	return refs
+}
+
+// needsFetch reports whether a call's values must be read or converted before a worker gets them.
+func needsFetch(start *messages.Start) bool {
+	return len(messages.References(start.Arguments.Values()...))+len(turnReferences(start.Turn)) > 0 ||
+		messages.HasBlobs(start.State) || messages.HasBlobs(start.Checkpoint)
 }
 
 // exportBlobs records which blobs the fetched values name, and converts their handles for a worker.
@@ -94,10 +115,13 @@ func (m *fetched) exportBlobs(env *messages.Environment) error {
 	for _, place := range places {
 		m.named = append(m.named, messages.BlobsIn(*place)...)
 	}
-	if len(m.named) == 0 {
+	start := m.lease.start
+	m.named = append(m.named, messages.BlobsIn(start.State)...)
+	m.state, m.checkpoint = messages.ExportBlobs(start.State, messages.CallIDFrom(start.StateId)), messages.ExportBlobs(start.Checkpoint, m.lease.call)
+	if len(m.named) == 0 && !messages.HasBlobs(start.Checkpoint) {
 		return nil
 	}
-	m.inputs = blobsToFetch(env, m.lease.start, m.arguments)
+	m.inputs = blobsToFetch(env, start, m.arguments)
 	for _, place := range places {
 		*place = messages.ExportBlobs(*place, m.lease.call)
 	}

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,10 +17,13 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// outcomeBlobs is what an agent needs to import the handles in a worker's outcome.
+// outcomeBlobs is what an agent needs to import the handles in a worker's outcome, items or checkpoints.
 type outcomeBlobs struct {
-	ctx       context.Context               // the attempt's lifetime
-	named     []messages.Reference          // by the call's arguments and inputs, so the partition has them
+	ctx       context.Context // the attempt's lifetime
+	call      messages.CallID
+	processor string                        // the ID of the call's processor
+	named     []messages.Reference          // by the call's arguments, inputs and state, so the partition has them
+	restored  []messages.Reference          // by the checkpoint that the attempt resumed from, which it may have replaced
 	staged    map[string]messages.Reference // by URL
 	artifacts []byte                        // as the worker sent them
 	err       error                         // as in Done.BlobError
@@ -37,12 +41,19 @@ func needsImport(text []byte) bool {
 
 // blobsOf returns nil if an attempt's outcome can be proposed as the worker sent it.
 func (s *slot) blobsOf(l *lease, d *Done, c *messages.Complete) *outcomeBlobs {
-	needed := len(d.Artifacts) > 0 || d.BlobError != nil || needsImport(c.Changes.GetState())
+	needed := len(d.Artifacts) > 0 || d.BlobError != nil
 	eachValue(c, func(place *[]byte) { needed = needed || needsImport(*place) })
 	if !needed {
 		return nil
 	}
-	return &outcomeBlobs{ctx: s.ledger.lifetime(l.attempt), named: l.named, staged: d.NewBlobs, artifacts: d.Artifacts, err: d.BlobError}
+	b := s.knownBlobs(s.ledger.lifetime(l.attempt), l)
+	b.staged, b.artifacts, b.err = d.NewBlobs, d.Artifacts, d.BlobError
+	return b
+}
+
+// knownBlobs returns the blobs that an attempt has received.
+func (s *slot) knownBlobs(ctx context.Context, l *lease) *outcomeBlobs {
+	return &outcomeBlobs{ctx: ctx, call: l.call, processor: s.job.processor, named: l.named, restored: messages.BlobsIn(l.start.Checkpoint)}
 }
 
 // eachValue calls f for each value of an unresolved outcome that may contain stored blobs.
@@ -50,6 +61,9 @@ func eachValue(c *messages.Complete, f func(place *[]byte)) {
 	f(&c.Result)
 	f(&c.Output)
 	f(&c.Workflow)
+	if c.Changes != nil {
+		f(&c.Changes.State)
+	}
 	for _, r := range c.Routed {
 		f(&r.Value)
 	}
@@ -73,30 +87,15 @@ func handlesIn(text []byte) (urls []string, err error) {
 	return urls, err
 }
 
-// forbidBlobs returns an error if any of a worker's texts names a stored blob. what describes them.
-func forbidBlobs(what string, texts ...[]byte) error {
-	for _, text := range texts {
-		if !needsImport(text) {
-			continue
-		}
-		if urls, err := handlesIn(text); err != nil {
-			return err
-		} else if len(urls) > 0 {
-			return messages.Errorf(messages.Invalid, "read value", "", "%s cannot contain files or large binary values", what)
-		}
-	}
-	return nil
-}
-
 // storeBlobs imports the handles in an outcome, and makes their blobs durable in the partition. If
 // that is impossible, it replaces the outcome with a failure.
 func (s *outcomeStream) storeBlobs(one *outcome) {
 	c, b := one.complete, one.blobs
 	var places []*[]byte
 	eachValue(c, func(place *[]byte) { places = append(places, place) })
-	problem := b.check(c)
+	problem := cmp.Or(stagingError(b.err), s.checkLevel("an actor's state", c.Changes.GetState()))
 	if problem == nil {
-		problem = s.importValues(one, places)
+		problem = s.importValues(one.blobs, places)
 	}
 	// Artifacts are retained even if the attempt fails, but do not wait for disk space a second time.
 	if len(b.artifacts) > 0 && (problem == nil || problem.kind != messages.FailureNoSpace) {
@@ -109,20 +108,29 @@ func (s *outcomeStream) storeBlobs(one *outcome) {
 	}
 }
 
-// check returns the errors that do not depend on the handles in an outcome's values.
-func (b *outcomeBlobs) check(c *messages.Complete) *attemptError {
+// stagingError converts the reason why a worker's blob was not staged, which may be nil.
+func stagingError(err error) *attemptError {
 	switch {
-	case errors.Is(b.err, messages.Exhausted):
-		return transferError(b.err)
-	case errors.Is(b.err, messages.Invalid):
-		return tooLarge(b.err)
-	case b.err != nil: // an I/O error, which another attempt may not have
-		return &attemptError{messages.Outcome_EXCEPTION, messages.FailureBadResult, b.err}
-	}
-	if err := forbidBlobs("an actor's state", c.Changes.GetState()); err != nil {
-		return badResult(err)
+	case errors.Is(err, messages.Exhausted):
+		return transferError(err)
+	case errors.Is(err, messages.Invalid):
+		return tooLarge(err)
+	case err != nil: // an I/O error, which another attempt may not have
+		return &attemptError{messages.Outcome_EXCEPTION, messages.FailureBadResult, err}
 	}
 	return nil
+}
+
+// checkLevel returns an error if a state, an item or a checkpoint names a stored blob before the
+// network supports that. what describes the text.
+func (o *outcomes) checkLevel(what string, text []byte) *attemptError {
+	if o.values.Level() >= messages.LevelStateBlobs || !needsImport(text) {
+		return nil
+	}
+	if urls, _ := handlesIn(text); len(urls) == 0 { // importValues reports an invalid text
+		return nil
+	}
+	return badResult(fmt.Errorf("%s cannot contain files or large binary values until the network reaches feature level %d; upgrade all nodes, then run `flowcli upgrade finish`", what, messages.LevelStateBlobs))
 }
 
 // replace drops an outcome's values. It reports the error, unless the function had already failed.
@@ -149,7 +157,7 @@ func (s *outcomeStream) importArtifacts(one *outcome) *attemptError {
 	if len(byName) > messages.MaxArtifacts || len(text) > messages.MaxInline/4 {
 		return tooLarge(fmt.Errorf("the call has too many artifacts, or their names are too long (limit %d artifacts)", messages.MaxArtifacts))
 	}
-	if problem := s.importValues(one, []*[]byte{&text}); problem != nil {
+	if problem := s.importValues(one.blobs, []*[]byte{&text}); problem != nil {
 		return problem
 	}
 	if len(messages.BlobsIn(text)) != len(byName) {
@@ -160,7 +168,7 @@ func (s *outcomeStream) importArtifacts(one *outcome) *attemptError {
 }
 
 // importValues replaces the handles in values with stored handles, and brings their blobs.
-func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptError {
+func (s *outcomeStream) importValues(b *outcomeBlobs, places []*[]byte) *attemptError {
 	refs := map[string]messages.Reference{}
 	for _, place := range places {
 		urls, err := handlesIn(*place)
@@ -179,7 +187,7 @@ func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptErr
 	if s.values.Level() < messages.LevelBlobs {
 		return badResult(fmt.Errorf("the network cannot store files or large binary values until it reaches feature level %d; upgrade all nodes, then run `flowcli upgrade finish`", messages.LevelBlobs))
 	}
-	missing, err := s.resolveHandles(one, refs)
+	missing, err := s.resolveHandles(b, refs)
 	if err != nil {
 		return badResult(err)
 	}
@@ -194,11 +202,11 @@ func (s *outcomeStream) importValues(one *outcome, places []*[]byte) *attemptErr
 	}
 	// Bring keeps only its own blobs from expiring, so it must include those of the result while it
 	// transfers large artifacts.
-	missing = slices.Concat(one.blobs.brought, missing)
-	if err := s.bringBlobs(one.blobs, missing); err != nil {
+	missing = slices.Concat(b.brought, missing)
+	if err := s.bringBlobs(b, missing); err != nil {
 		return transferError(err)
 	}
-	one.blobs.brought = missing
+	b.brought = missing
 	return nil
 }
 
@@ -215,18 +223,24 @@ func (s *outcomeStream) bringBlobs(b *outcomeBlobs, blobs []messages.Large) erro
 func (o *outcomes) isRunning() bool { return o.ctx.Err() == nil }
 
 // resolveHandles sets the blob of each URL in refs. It returns those that the partition may lack.
-func (s *outcomeStream) resolveHandles(one *outcome, refs map[string]messages.Reference) (missing []messages.Large, err error) {
-	named := make(map[blob.Hash]messages.Reference, len(one.blobs.named))
-	for _, r := range one.blobs.named {
+func (s *outcomeStream) resolveHandles(b *outcomeBlobs, refs map[string]messages.Reference) (missing []messages.Large, err error) {
+	named := make(map[blob.Hash]messages.Reference, len(b.named))
+	for _, r := range b.named {
 		named[r.Hash] = r
+	}
+	restored := make(map[blob.Hash]messages.Reference, len(b.restored))
+	for _, r := range b.restored {
+		restored[r.Hash] = r
 	}
 	var foreign []string
 	for _, url := range slices.Sorted(maps.Keys(refs)) {
 		_, hash, valid := messages.ParseBlobURL(url)
-		if r, ok := one.blobs.staged[url]; ok {
+		if r, ok := b.staged[url]; ok {
 			refs[url], missing = r, append(missing, messages.Large{Reference: r})
 		} else if r, ok := named[hash]; ok && valid {
 			refs[url] = r
+		} else if r, ok := restored[hash]; ok && valid {
+			refs[url], missing = r, append(missing, messages.Large{Reference: r})
 		} else if strings.HasPrefix(url, messages.NewBlobURL) {
 			return nil, fmt.Errorf("internal error: the worker did not send the data of blob %.40q", url)
 		} else {
@@ -234,7 +248,7 @@ func (s *outcomeStream) resolveHandles(one *outcome, refs map[string]messages.Re
 		}
 	}
 	for urls := range slices.Chunk(foreign, messages.MaxBlobBatch) {
-		allowed, err := s.allow(one, urls)
+		allowed, err := s.allow(b, urls)
 		if err != nil {
 			return nil, err
 		}
@@ -246,12 +260,12 @@ func (s *outcomeStream) resolveHandles(one *outcome, refs map[string]messages.Re
 }
 
 // allow checks that a call may name the blobs of other calls. It retries after temporary errors.
-func (s *outcomeStream) allow(one *outcome, urls []string) ([]messages.Reference, error) {
+func (s *outcomeStream) allow(b *outcomeBlobs, urls []string) ([]messages.Reference, error) {
 	for pause := actors.FirstRetryPause; ; pause = min(2*pause, actors.MaxRetryPause) {
-		ctx, cancel := context.WithTimeout(one.blobs.ctx, fetchLimit)
-		refs, err := s.blobs.Allow(ctx, messages.CallIDFrom(one.complete.Call), one.processor, urls)
+		ctx, cancel := context.WithTimeout(b.ctx, fetchLimit)
+		refs, err := s.blobs.Allow(ctx, b.call, b.processor, urls)
 		cancel()
-		if err == nil || !actors.Temporary(err) || !s.isRunning() || !actors.Sleep(one.blobs.ctx, pause) {
+		if err == nil || !actors.Temporary(err) || !s.isRunning() || !actors.Sleep(b.ctx, pause) {
 			return refs, err
 		}
 	}

@@ -147,7 +147,6 @@ func TestInvalidBlobsFailTheCallAndKeepItsArtifacts(t *testing.T) {
 		"forged state":    {func(d *Done) { d.Changes = &messages.Changes{State: forged} }, "BAD_RESULT bad_result"},
 		"forged request":  {func(d *Done) { d.Changes = &messages.Changes{Requests: []*messages.Request{{Workflow: forged}}} }, "BAD_RESULT bad_result"},
 		"forged round":    {func(d *Done) { d.Changes = &messages.Changes{Version: 1, ContinueAsNew: messages.Only(forged)} }, "STALLED bad_result"},
-		"blob in state":   {func(d *Done) { d.Changes = &messages.Changes{State: []byte(newHandle)} }, "BAD_RESULT bad_result"},
 		"not permitted":   {func(d *Done) { d.Result = []byte(exported(deniedBlob)) }, "BAD_RESULT bad_result"},
 		"not sent":        {func(d *Done) { d.Result = []byte(`{"$flow.blob":"new:1"}`) }, "BAD_RESULT bad_result"},
 		"too large":       {func(d *Done) { d.BlobError = blob.ErrTooLarge }, "BAD_RESULT too_large"},
@@ -169,17 +168,6 @@ func TestInvalidBlobsFailTheCallAndKeepItsArtifacts(t *testing.T) {
 				t.Errorf("%s: the outcome names the blob", name)
 			}
 		})
-	}
-}
-
-func TestItemsCannotNameBlobs(t *testing.T) {
-	stream := &itemStream{crew: &crew{values: &fakeStore{level: messages.FeatureLevel}}}
-	for _, text := range [][]byte{newBlob.Stored(), []byte(newHandle), []byte(exported(inputBlob))} {
-		for _, m := range []*messages.AppendItems{{Items: [][]byte{text}}, {Checkpoint: text}} {
-			if _, err := stream.commit(m); actors.Temporary(err) {
-				t.Errorf("%v: got %v, want a rejection", m, err)
-			}
-		}
 	}
 }
 

@@ -24,7 +24,8 @@ const testBoot = 7
 
 // fakeWorkers starts goroutines in the place of processes.
 type fakeWorkers struct {
-	base atomic.Int64 // memory that each has from its start
+	base  atomic.Int64 // memory that each has from its start
+	frame *Append      // that the function yield sends
 
 	mu      sync.Mutex
 	alive   int
@@ -158,6 +159,10 @@ func (w *fakeWorker) loop(events func(...Event)) (reason string) {
 			if !w.generate(work, events) {
 				return "signal: killed"
 			}
+		case "yield":
+			frame := *w.workers.frame
+			frame.Call, frame.Attempt = work.Call, work.Attempt
+			events(frame)
 		case "replay":
 			changes, miss = replay(work)
 		case "crash":

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -44,13 +43,15 @@ type itemStream struct {
 	slot    *actor.PID
 	session string
 	group   messages.GroupID
+	known   *outcomeBlobs // the blobs that the attempt has received
 
-	mu      sync.Mutex
-	frames  []Append      // not yet committed
-	number  uint64        // of the last command
-	drained chan struct{} // closed when no frames are left; nil if there are none
-	stopped bool          // the partition accepts no more frames
-	invalid string        // why, if the frames were at fault
+	mu       sync.Mutex
+	frames   []Append      // not yet committed
+	imported int           // the number of those whose handles are imported
+	number   uint64        // of the last command
+	drained  chan struct{} // closed when no frames are left; nil if there are none
+	stopped  bool          // the partition accepts no more frames
+	problem  *attemptError // why, unless the lease has ended
 }
 
 // add queues frames without blocking.
@@ -67,13 +68,20 @@ func (t *itemStream) add(frames []Append) {
 }
 
 func (t *itemStream) run() {
-	for m, frames := t.next(); m != nil; m, frames = t.next() {
-		reply, err := t.commit(m)
+	for fresh, ok := t.unimported(); ok; fresh, ok = t.unimported() {
+		var reply *messages.Reply
+		var frames int
+		var unstage []func()
+		problem := t.importFrames(fresh)
+		if problem == nil {
+			var m *messages.AppendItems
+			m, frames = t.next(fresh)
+			reply, problem = t.commit(m)
+		}
 		t.mu.Lock()
-		if err != nil || reply.GetCompleted().GetStale() {
-			var rejected *messages.Error
-			if t.ctx.Err() == nil && errors.As(err, &rejected) {
-				t.invalid = rejected.Reason
+		if problem != nil || reply.GetCompleted().GetStale() {
+			if t.ctx.Err() == nil {
+				t.problem = problem
 			}
 			t.stopped, t.frames = true, nil
 			t.system.Tell(t.slot, &itemsRejected{t})
@@ -81,26 +89,39 @@ func (t *itemStream) run() {
 			if t.frames[frames-1].Wait {
 				t.system.Tell(t.slot, &itemsCommitted{t})
 			}
-			t.frames = slices.Delete(t.frames, 0, frames)
+			unstage = unstagers(t.frames[:frames])
+			t.frames, t.imported = slices.Delete(t.frames, 0, frames), t.imported-frames
 		}
 		t.mu.Unlock()
+		for _, release := range unstage {
+			release()
+		}
 	}
 }
 
-// next combines the oldest frames into a command, and returns their number. The command is nil if
-// there are none.
-func (t *itemStream) next() (m *messages.AppendItems, frames int) {
+// unimported returns a copy of the frames whose handles are not imported yet. It returns false if all
+// frames are committed, and run must then return.
+func (t *itemStream) unimported() (fresh []Append, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.frames) == 0 {
 		close(t.drained)
 		t.drained = nil
-		return nil, 0
+		return nil, false
 	}
+	return slices.Clone(t.frames[t.imported:]), true
+}
+
+// next replaces frames with their imported copies. It then combines the oldest frames into a command,
+// and returns their number.
+func (t *itemStream) next(imported []Append) (m *messages.AppendItems, frames int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.imported += copy(t.frames[t.imported:], imported)
 	t.number++
 	m = &messages.AppendItems{Session: t.session, Slot: t.slot.Id, Call: t.call.Bytes(), Attempt: t.attempt.number, Number: t.number}
 	bytes := 0
-	for _, f := range t.frames {
+	for _, f := range t.frames[:t.imported] {
 		if bytes += len(f.Item); frames > 0 && (bytes > messages.MaxInline || len(m.Items) == messages.MaxAppendItems) {
 			break
 		}
@@ -118,20 +139,24 @@ func (t *itemStream) next() (m *messages.AppendItems, frames int) {
 }
 
 // commit proposes a command until the partition applies it or rejects it permanently.
-func (t *itemStream) commit(m *messages.AppendItems) (*messages.Reply, error) {
+func (t *itemStream) commit(m *messages.AppendItems) (*messages.Reply, *attemptError) {
 	if t.values.Level() < messages.LevelDurable {
 		return nil, nil // older replicas would stop at the command
-	}
-	if err := cmp.Or(forbidBlobs("items", m.Items...), forbidBlobs("a checkpoint", m.Checkpoint)); err != nil {
-		return nil, err
 	}
 	for pause := actors.FirstRetryPause; ; pause = min(2*pause, actors.MaxRetryPause) {
 		reply, _, err := t.proposer.Propose(t.ctx, t.group, m)
 		if err == nil && reply.GetError() != nil {
 			err = reply.Error.Err()
 		}
-		if err == nil || !actors.Temporary(err) {
-			return reply, err
+		switch {
+		case err == nil:
+			return reply, nil
+		case errors.Is(err, messages.Conflict):
+			if problem := t.bringAgain(m, err); problem != nil {
+				return nil, problem
+			}
+		case !actors.Temporary(err):
+			return nil, badResult(err)
 		}
 		var full *messages.Error
 		if errors.Is(err, messages.Exhausted) && errors.As(err, &full) {
@@ -143,7 +168,7 @@ func (t *itemStream) commit(m *messages.AppendItems) (*messages.Reply, error) {
 			}
 		}
 		if !actors.Sleep(t.ctx, pause) {
-			return nil, t.ctx.Err()
+			return nil, badResult(t.ctx.Err())
 		}
 	}
 }
@@ -154,8 +179,8 @@ func (t *itemStream) runnerWaits() bool {
 	return t.frames[len(t.frames)-1].Wait
 }
 
-// finish waits until all frames are committed. If the partition rejected one as invalid, it
-// replaces the attempt's outcome with that failure.
+// finish waits until all frames are committed. If one could not be stored, it replaces the
+// attempt's outcome with that failure.
 func (t *itemStream) finish(c *messages.Complete) {
 	defer t.cancel()
 	t.mu.Lock()
@@ -165,9 +190,9 @@ func (t *itemStream) finish(c *messages.Complete) {
 		<-drained
 		t.mu.Lock()
 	}
-	if t.invalid != "" && c.Outcome != messages.Outcome_CRASH {
-		c.Outcome, c.Result, c.Output, c.Routed, c.Workflow = messages.Outcome_BAD_RESULT, nil, nil, nil, nil
-		c.Failure = &messages.Failure{Type: messages.FailureBadResult, Message: "an item or checkpoint cannot be stored: " + t.invalid}
+	if t.problem != nil && c.Outcome != messages.Outcome_CRASH {
+		c.Outcome, c.Result, c.Output, c.Routed, c.Workflow = t.problem.outcome, nil, nil, nil, nil
+		c.Failure = t.problem.failure("an item or checkpoint cannot be stored")
 	}
 }
 
@@ -181,6 +206,7 @@ func (s *slot) appends(c actor.Context, m *appends) {
 	if t == nil {
 		t = &itemStream{crew: s.crew, attempt: a, slot: c.Self(), session: s.session, group: s.job.group}
 		t.ctx, t.cancel = context.WithCancel(s.ctx)
+		t.known = s.knownBlobs(t.ctx, s.queue[0])
 		s.streams[a] = t
 	}
 	t.add(m.frames)

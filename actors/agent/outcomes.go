@@ -82,7 +82,7 @@ type outcome struct {
 	blobs *outcomeBlobs // nil if there are no handles to import
 
 	items     *itemStream // must be committed first; nil if the attempt has not appended
-	processor string      // with requests or blobs: the ID of the processor that made them
+	processor string      // with requests: the ID of the processor that made them
 	commit    string      // with requests: the commit that made them
 }
 

@@ -21,9 +21,9 @@ func (e Exited) outputOf(a attempt) *Done {
 func (s *slot) completeStopped(c actor.Context, l *lease, how messages.Outcome, why *messages.Failure, output *Done) {
 	var blobs *outcomeBlobs
 	if len(output.Artifacts) > 0 {
-		blobs = &outcomeBlobs{ctx: s.ledger.lifetime(l.attempt), named: l.named, staged: output.NewBlobs, artifacts: output.Artifacts, stopped: true}
+		blobs = s.knownBlobs(s.ledger.lifetime(l.attempt), l)
+		blobs.staged, blobs.artifacts, blobs.stopped = output.NewBlobs, output.Artifacts, true
 		s.ledger.protect(l.attempt)
 	}
-	one := s.completeWithBlobs(c.Self(), l.attempt, &messages.Complete{Outcome: how, Failure: why, Log: output.Log}, blobs)
-	one.processor = s.job.processor
+	s.completeWithBlobs(c.Self(), l.attempt, &messages.Complete{Outcome: how, Failure: why, Log: output.Log}, blobs)
 }

@@ -152,14 +152,15 @@ func (s *slot) stowed(c actor.Context, m *stowed) {
 // fetched tells a slot the texts of a lease's arguments, or that they could not
 // be had.
 type fetched struct {
-	lease     *lease
-	arguments *messages.Arguments
-	turn      *messages.TurnStart
-	named     []messages.Reference // as in lease
-	inputs    []messages.Reference // as in lease
-	release   func()               // returns the memory that the texts take to the node's budget
-	taken     func()               // says that the worker has read them, or nobody will
-	err       error
+	lease             *lease
+	arguments         *messages.Arguments
+	turn              *messages.TurnStart
+	state, checkpoint []byte               // as in lease
+	named             []messages.Reference // as in lease
+	inputs            []messages.Reference // as in lease
+	release           func()               // returns the memory that the texts take to the node's budget
+	taken             func()               // says that the worker has read them, or nobody will
+	err               error
 }
 
 // prepared says whether a lease can be fed: its arguments are here. If not it has
@@ -169,7 +170,7 @@ func (s *slot) prepared(c actor.Context, l *lease) bool {
 	if s.isOlder(l) && l.pinned == nil && !s.prepareOlder(c.Self(), l) {
 		return false
 	}
-	if l.arguments != nil || l.missed == 0 && len(messages.References(l.start.Arguments.Values()...))+len(turnReferences(l.start.Turn)) == 0 {
+	if l.arguments != nil || l.missed == 0 && !needsFetch(l.start) {
 		return true
 	}
 	if s.fed == 0 && !l.fetching {
@@ -289,7 +290,7 @@ func (s *slot) fetched(c actor.Context, m *fetched) {
 	l := m.lease
 	if m.err == nil && s.holds(l) {
 		l.fetching, l.arguments, l.turn, l.taken = false, m.arguments, m.turn, m.taken
-		l.named, l.inputs = m.named, m.inputs
+		l.state, l.checkpoint, l.named, l.inputs = m.state, m.checkpoint, m.named, m.inputs
 		s.feed(c)
 		return
 	}

@@ -19,8 +19,11 @@ func isValue(text []byte) bool {
 	if r, ok := messages.ReadReference(text); ok {
 		return r.Size > 0 && r.Size <= messages.MaxValue
 	}
-	return messages.IsJSON(text) && cluster.HasValidHandles(text)
+	return isInline(text)
 }
+
+// isInline reports whether text is JSON, which may contain stored handles.
+func isInline(text []byte) bool { return messages.IsJSON(text) && cluster.HasValidHandles(text) }
 
 // isPlainJSON reports whether text is JSON without stored handles.
 func isPlainJSON(text []byte) bool { return messages.IsJSON(text) && !messages.HasBlobs(text) }
@@ -46,7 +49,7 @@ func sanitizeOutcome(c *messages.Complete) {
 	if !isArtifacts(c.Artifacts) {
 		c.Artifacts = nil
 	}
-	if messages.HasBlobs(c.Changes.GetState()) || slices.ContainsFunc(valuesOf(c), func(text []byte) bool { return !isValue(text) }) {
+	if slices.ContainsFunc(valuesOf(c), func(text []byte) bool { return !isValue(text) }) {
 		c.Outcome, c.Failure = messages.Outcome_BAD_RESULT, &messages.Failure{Type: messages.FailureBadResult, Message: "the worker node sent a value that is not JSON"}
 		c.Result, c.Output, c.Routed, c.Workflow, c.Changes = nil, nil, nil, nil, nil
 	}
@@ -75,9 +78,9 @@ func sanitizeFailure(f *messages.Failure, depth int) {
 	}
 }
 
-// checkItems returns an error unless the items and the checkpoint are JSON without stored handles.
+// checkItems returns an error unless the items and the checkpoint are JSON.
 func checkItems(m *messages.AppendItems) error {
-	notJSON := func(text []byte) bool { return !isPlainJSON(text) }
+	notJSON := func(text []byte) bool { return !isInline(text) }
 	if slices.ContainsFunc(m.Items, notJSON) || len(m.Checkpoint) > 0 && notJSON(m.Checkpoint) {
 		return deny("append items", "an item or the checkpoint is not JSON")
 	}

@@ -64,6 +64,11 @@ func on(kind messages.Kind, name string, any ...Right) Need {
 	return Need{Any: any, Kind: kind, Name: name, Own: true}
 }
 
+// ReadActors returns what a user needs to read the state of a processor's actors.
+func ReadActors(processor string) Need {
+	return on(messages.Kind_KIND_PROCESSOR, processor, readSocket)
+}
+
 // onCall requires a permission on a call, unless the caller owns it.
 func onCall(id string, any ...Right) Need { return Need{Any: any, Call: id, Own: true} }
 

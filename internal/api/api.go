@@ -195,7 +195,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewObjectsHandler(objectsHandler{model, stored.History()}, polled...))
 	paths.service(messagesconnect.NewMetricsHandler(stored, polled...))
 	paths.service(messagesconnect.NewComposeHandler(compose.New(objects.Composing{Service: model}), options...))
-	mailboxes, actors := keyed.New(cluster, reader)
+	mailboxes, actors := keyed.New(cluster, reader, calls.Blobs)
 	paths.service(messagesconnect.NewMailboxesHandler(mailboxes, options...))
 	paths.service(messagesconnect.NewActorsHandler(actors, options...))
 	durable := journals.New(calls, cluster, reader, waiting)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/internal/api"
@@ -285,11 +286,38 @@ func TestDeadLettersTakeBlobs(t *testing.T) {
 	}
 }
 
-func TestModelAndActorStateRejectBlobs(t *testing.T) {
+func TestBlobsOfAStateNeedThePermissionToReadTheActor(t *testing.T) {
+	s := access(t, []string{"RUN_TASK"})
+	s.Must(messages.Meta, &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: "proc1.Cart.add", Kind: messages.Kind_KIND_SOCKET, Owner: "owner",
+		Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "proc1", Queue: "q", Task: "Cart.add"}}}})
+	const ada = `"class": "proc1.Cart", "actor_id": "ada"`
+	set := func(handle string, status int, want string) string {
+		t.Helper()
+		return s.answers(tokenOf("owner"), "Actors/Set", fmt.Sprintf(`{%s, "state": %q}`, ada, `{"one": `+handle+`}`), status, want)
+	}
+	set(s.upload("admin", "private"), 404, "the blob does not exist")
+	uploaded := s.upload("owner", "data")
+	url := urlIn(set(uploaded, 200, messages.BlobPath))
+	s.transfer("owner", "DELETE", urlIn(uploaded), "", 200)
+	set(`{"$flow.blob": "`+url+`"}`, 200, url)
+	s.downloads("owner", s.answers(tokenOf("owner"), "Actors/Get", "{"+ada+"}", 200, url), "data")
+	for _, user := range []string{"none", "other", "right"} {
+		s.transfer(user, "GET", url, "", 404)
+	}
+	state, _, _ := messages.ParseBlobURL(url)
+	for processor, want := range map[string]error{"proc1": nil, "deleted": messages.NotFound} {
+		if _, err := s.API.AllowBlobs(s.Within(), state, processor, []string{url}); !errors.Is(err, want) {
+			t.Errorf("a function of %s: %v", processor, err)
+		}
+	}
+	s.answers(tokenOf("owner"), "Actors/Delete", "{"+ada+"}", 200, "ada")
+	s.transfer("owner", "GET", url, "", 404)
+}
+
+func TestModelRejectsBlobs(t *testing.T) {
 	s := access(t, nil)
 	value := strconv.Quote(`{"one": ` + s.upload("admin", "x") + `}`)
 	for method, request := range map[string]string{
-		"Actors/Set":     `{"class": "proc1.Cart", "actor_id": "a", "state": %s}`,
 		"Objects/Update": `{"kind": "KIND_SOCKET", "name": "sample.emit_one", "fields": ["socket.schedule_data"], "object": {"socket": {"schedule_data": %s}}}`,
 		"Objects/Create": `{"object": {"kind": "KIND_PROCESSOR", "name": "w", "processor": {"builtin_echo": true, "overrides": [{"function": "f", "code": %s}]}}}`,
 	} {

@@ -100,7 +100,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		to.Mailboxes = page
 		return err
 	case *messages.QueryRequest_Actors:
-		page, err := partition.Actors(view, q.Actors)
+		page, err := partition.Actors(view, messages.GroupID(request.GetGroup()), q.Actors)
 		to.Actors = page
 		return err
 	case *messages.QueryRequest_Items:
@@ -112,7 +112,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Blobs:
 		to.Blobs = values.Blobs(view, q.Blobs)
 	case *messages.QueryRequest_CallBlobs:
-		named, err := partition.CallBlobs(view, messages.CallIDFrom(q.CallBlobs.GetId()), now)
+		named, err := partition.CallBlobs(view, messages.CallIDFrom(q.CallBlobs.GetId()), q.CallBlobs.GetHash(), now)
 		to.CallBlobs = named
 		return err
 	case *messages.QueryRequest_Schedules:

@@ -11,7 +11,7 @@ import (
 
 // Actors returns one actor, a page of the actors of a class that have state, or the number of such
 // actors in a processor.
-func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse, error) {
+func Actors(view kv.View, group messages.GroupID, q *messages.ActorsQuery) (*messages.ListActorsResponse, error) {
 	const op = "read actors"
 	page := &messages.ListActorsResponse{}
 	if q.Class == "" {
@@ -28,7 +28,7 @@ func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse
 	page.Total = int64(class.Actors)
 	if q.ActorId != nil {
 		id := keyed.ID{Scope: class.Scope, Name: *q.ActorId}
-		info := describeActor(view, class, id, actor.Load(view, id), true)
+		info := describeActor(view, group, class, id, actor.Load(view, id), true)
 		for _, r := range actor.Reminders(view, id) {
 			rec := call.At(view, call.Place{Seq: r.Seq})
 			info.Reminders = append(info.Reminders, &messages.ReminderInfo{Method: r.Method, Call: rec.ID().String(), Due: max(rec.NotBefore, rec.Received), Every: r.Every})
@@ -37,7 +37,7 @@ func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse
 		return page, nil
 	}
 	if len(q.ActorIds) > 0 {
-		page.Actors = actorsByID(view, class, q)
+		page.Actors = actorsByID(view, group, class, q)
 		return page, nil
 	}
 	after, err := keyAfter(op, q.PageToken)
@@ -50,18 +50,18 @@ func Actors(view kv.View, q *messages.ActorsQuery) (*messages.ListActorsResponse
 			page.NextPageToken = keyToken(page.Actors[n-1].ActorId)
 			break
 		}
-		info := describeActor(view, class, id, state, q.State)
+		info := describeActor(view, group, class, id, state, q.State)
 		page.Actors, size = append(page.Actors, info), size+len(info.State)
 	}
 	return page, nil
 }
 
 // actorsByID returns the requested actors in order, until their states fill a page.
-func actorsByID(view kv.View, class *actor.Class, q *messages.ActorsQuery) (found []*messages.ActorInfo) {
+func actorsByID(view kv.View, group messages.GroupID, class *actor.Class, q *messages.ActorsQuery) (found []*messages.ActorInfo) {
 	size := 0
 	for _, name := range q.ActorIds {
 		id := keyed.ID{Scope: class.Scope, Name: name}
-		info := describeActor(view, class, id, actor.Load(view, id), q.State)
+		info := describeActor(view, group, class, id, actor.Load(view, id), q.State)
 		if found, size = append(found, info), size+len(info.State); size >= messages.MaxSome {
 			break
 		}
@@ -69,10 +69,10 @@ func actorsByID(view kv.View, class *actor.Class, q *messages.ActorsQuery) (foun
 	return found
 }
 
-func describeActor(view kv.View, class *actor.Class, id keyed.ID, state actor.State, withState bool) *messages.ActorInfo {
+func describeActor(view kv.View, group messages.GroupID, class *actor.Class, id keyed.ID, state actor.State, withState bool) *messages.ActorInfo {
 	info := &messages.ActorInfo{ActorId: id.Name, Size: int64(len(state.JSON)), Tag: state.Tag, Updated: state.Updated, Node: state.Node, Slot: state.Slot}
 	if withState {
-		info.State = string(state.JSON)
+		info.State = string(messages.ExportBlobs(state.JSON, actor.StateID(group, id)))
 	}
 	if key := keyed.Load(view, id); !key.Idle() {
 		info.Mailbox = describeKey(view, key, nil)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/state/actor"
 	"github.com/elasticcode/flow/internal/partition/state/dead"
 	"github.com/elasticcode/flow/internal/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/partition/state/journal"
@@ -14,8 +15,14 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// CallBlobs returns the blobs that a call, a message at a gate or an upload names.
-func CallBlobs(view kv.View, id messages.CallID, now int64) (*messages.CallBlobs, error) {
+// CallBlobs returns the blobs that a call, a message at a gate, an upload or an actor's state names.
+// If hash is not empty, it omits the other blobs of a state, of items and of a checkpoint.
+func CallBlobs(view kv.View, id messages.CallID, hash []byte, now int64) (*messages.CallBlobs, error) {
+	if held := values.Held(view, value.StateOwner(id), hash); len(held) > 0 {
+		if processor := actor.ProcessorOf(view, id); processor != "" {
+			return &messages.CallBlobs{Blobs: messages.PackBlobs(held), Processor: processor}, nil
+		}
+	}
 	if u := value.LoadUpload(view, id.Bytes()); u != nil {
 		named := &messages.CallBlobs{Blobs: u.Blobs, Upload: u}
 		u.Blobs = nil
@@ -34,6 +41,9 @@ func CallBlobs(view kv.View, id messages.CallID, now int64) (*messages.CallBlobs
 	}
 	if l, ok := dead.Find(view, id); ok {
 		refs = append(refs, dead.EditedTo(view, l.Letter)...)
+	}
+	if seq, _, err := locateItems(view, id); err == nil && seq != 0 {
+		refs = append(refs, values.Held(view, value.ItemsOwner(seq), hash)...)
 	}
 	return &messages.CallBlobs{Blobs: messages.PackBlobs(values.BlobsOf(view, refs))}, nil
 }

@@ -14,7 +14,7 @@ import (
 // references. It is sealed while it has any, and has a timer otherwise.
 func (c *check) blobs(inline []messages.Reference) {
 	names := map[messages.Reference]uint64{}
-	for _, r := range slices.Concat(inline, c.chunkBlobs(), c.uploadedBlobs()) {
+	for _, r := range slices.Concat(inline, c.chunkBlobs(), c.uploadedBlobs(), c.heldBlobs()) {
 		names[r]++
 	}
 	unnamed, version := 0, value.BlobVersion(c.view)

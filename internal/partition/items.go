@@ -11,42 +11,51 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Items returns a page of a call's items. A follower has the items of its leader, and a message at
-// a gate has those of the call that consumed it.
-func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, error) {
-	const op = "read items of"
-	id, err := messages.ParseCallID(q.Id)
-	if err != nil {
-		return nil, err
-	}
-	page := &messages.ItemsResponse{NextOffset: q.Offset}
+const opItems = "read items of"
+
+// locateItems returns the seq of the call that stores a call's items, or 0 if there is none. A follower
+// has the items of its leader, and a message at a gate has those of the call that consumed it.
+func locateItems(view kv.View, id messages.CallID) (seq uint64, ended bool, err error) {
+	requested := id
 	if a, ok := gate.Find(view, id); ok {
 		if a.State != messages.ArrivalState_ARRIVAL_CONSUMED {
-			page.Ended = a.State != messages.ArrivalState_ARRIVAL_WAITING
-			return page, nil
+			return 0, a.State != messages.ArrivalState_ARRIVAL_WAITING, nil
 		}
 		id = messages.CallIDFrom(a.Joined)
 	}
 	place, ok := call.Find(view, id)
 	if !ok {
-		return nil, retention.Missing(view, op, id)
+		return 0, false, retention.Missing(view, opItems, id)
 	}
 	rec := call.At(view, place)
-	ended := stateindex.Of(rec.State) != stateindex.Open
 	if rec.Held == messages.Hold_HOLD_FOLLOWER {
 		place.Seq = keyed.LoadGroup(view, rec.Group).Leader
 	} else if leader := messages.CallIDFrom(rec.Leader); !leader.IsZero() {
 		if place, ok = call.Find(view, leader); !ok {
-			return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "the yielded items are unavailable: this call reused the output of call %s, which is no longer stored", leader)
+			return 0, false, messages.Errorf(messages.Gone, opItems, "call "+requested.String(), "the yielded items are unavailable: this call reused the output of call %s, which is no longer stored", leader)
 		}
 	}
-	stream := item.Load(view, place.Seq)
+	return place.Seq, stateindex.Of(rec.State) != stateindex.Open, nil
+}
+
+// Items returns a page of a call's items.
+func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, error) {
+	id, err := messages.ParseCallID(q.Id)
+	if err != nil {
+		return nil, err
+	}
+	seq, ended, err := locateItems(view, id)
+	if err != nil {
+		return nil, err
+	}
+	page, stream := &messages.ItemsResponse{NextOffset: q.Offset}, item.Load(view, seq)
 	if q.Offset < stream.First {
-		return nil, messages.Errorf(messages.Gone, op, "call "+q.Id, "item %d was dropped; the oldest stored item is %d", q.Offset, stream.First).
+		return nil, messages.Errorf(messages.Gone, opItems, "call "+q.Id, "item %d was dropped; the oldest stored item is %d", q.Offset, stream.First).
 			WithHint("only the last %d MiB of a generator's output is kept; read the items sooner, or forward each one to another function by adding a plug of type ITEM", messages.MaxItemBytes>>20)
 	}
 	size := 0
 	for one := range stream.From(view, q.Offset) {
+		one = messages.ExportBlobs(one, id)
 		page.Items = append(page.Items, string(one))
 		if size += len(one) + 16; size >= messages.MaxSome {
 			break

@@ -41,6 +41,7 @@ var blobBuffers = sync.Pool{New: func() any { return new([blobHeader + blobChunk
 type outputs struct {
 	open      map[string]*blob.Writer       // by URL
 	staged    map[string]messages.Reference // by URL
+	unstage   map[string]func()             // by URL
 	artifacts []byte
 	err       error // if set, further data is discarded
 }
@@ -56,6 +57,37 @@ func (o *outputs) abort() {
 	clear(o.open)
 }
 
+// moveTo moves the staged blobs that an item or a checkpoint names to its event, so that a generator
+// can create any number of blobs. o may be nil.
+func (o *outputs) moveTo(e *Append) {
+	if o == nil {
+		return
+	}
+	e.BlobError = o.err
+	var all []func()
+	for _, text := range [...][]byte{e.Checkpoint, e.Item} {
+		// The agent reports an invalid value.
+		_, _ = messages.ImportBlobs(text, func(h messages.Handle) (messages.Reference, error) {
+			if r, ok := o.staged[h.URL]; ok {
+				if e.NewBlobs == nil {
+					e.NewBlobs = map[string]messages.Reference{}
+				}
+				e.NewBlobs[h.URL], all = r, append(all, o.unstage[h.URL])
+				delete(o.staged, h.URL)
+				delete(o.unstage, h.URL)
+			}
+			return messages.Reference{}, nil
+		})
+	}
+	if len(all) > 0 {
+		e.Unstage = func() {
+			for _, unstage := range all {
+				unstage()
+			}
+		}
+	}
+}
+
 // producer returns the running call that a blob or artifacts frame belongs to, with its outputs.
 func (d *dialogue) producer(body []byte) (sent, error) {
 	d.mu.Lock()
@@ -65,7 +97,7 @@ func (d *dialogue) producer(body []byte) (sent, error) {
 		return sent{}, errors.New("internal error: the worker sent a blob or artifact for a call that was not running")
 	}
 	if d.sent[i].outputs == nil {
-		d.sent[i].outputs = &outputs{open: map[string]*blob.Writer{}, staged: map[string]messages.Reference{}}
+		d.sent[i].outputs = &outputs{open: map[string]*blob.Writer{}, staged: map[string]messages.Reference{}, unstage: map[string]func(){}}
 	}
 	return d.sent[i], nil
 }
@@ -112,8 +144,12 @@ func (d *dialogue) writeBlob(s sent, url string, data []byte, last bool) error {
 	}
 	r, release, err := o.open[url].Commit()
 	if delete(o.open, url); err == nil {
-		o.staged[url] = r
-		context.AfterFunc(lifetime, release)
+		stop := context.AfterFunc(lifetime, release)
+		o.staged[url], o.unstage[url] = r, func() {
+			if stop() {
+				release()
+			}
+		}
 	}
 	return err
 }

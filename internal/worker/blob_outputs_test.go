@@ -85,6 +85,26 @@ func TestNewBlobsAreStagedForTheAttemptsLifetime(t *testing.T) {
 	})
 }
 
+func TestAppendTakesTheBlobsThatItNames(t *testing.T) {
+	b, p := newNodeBlobs(t, nil), NewPipe(io.Discard)
+	if err := p.Send(Work{Blobs: b}); err != nil {
+		t.Fatal(err)
+	}
+	var events []Event
+	stream := slices.Concat(frameOf(frameReady), frameOf(frameBegun, firstCall), chunkFrame(1, 1, "item"), chunkFrame(2, 1, "result"),
+		frameOf(frameAppend, firstCall, "\x00\x00\x00\x00\x00", `{"$flow.blob":"new:1"}`), doneFrame(messages.Outcome_EXCEPTION, ""))
+	if err := p.Run(bytes.NewReader(stream), func(some ...Event) { events = append(events, some...) }); err != nil {
+		t.Fatal(err)
+	}
+	item, done := events[2].(Append), events[3].(*Done)
+	if len(item.NewBlobs) != 1 || len(done.NewBlobs) != 1 || !b.store.Staged(item.NewBlobs["new:1"]) {
+		t.Fatalf("the item has the blobs %v, and the result has %v", item.NewBlobs, done.NewBlobs)
+	}
+	if item.Unstage(); b.store.Staged(item.NewBlobs["new:1"]) || !b.store.Staged(done.NewBlobs["new:2"]) {
+		t.Error("the item did not release exactly its blob")
+	}
+}
+
 func TestArtifactsOutliveTheWorker(t *testing.T) {
 	room := int64(1 << 30)
 	b, p := newNodeBlobs(t, func() int64 { room -= 1 << 29; return room }), NewPipe(io.Discard)

@@ -179,6 +179,7 @@ func (d *dialogue) appendEvent(body []byte) (Event, error) {
 		return nil, errors.New("internal error: the worker sent a yielded item or checkpoint for a call that was not running")
 	}
 	e.Call, e.Attempt = d.sent[i].call, d.sent[i].attempt
+	d.sent[i].outputs.moveTo(&e)
 	return e, nil
 }
 

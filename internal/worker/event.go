@@ -60,6 +60,10 @@ type Append struct {
 	Item       []byte // JSON, or empty
 	Checkpoint []byte // JSON, or empty
 	Wait       bool   // the runner waits for Appended
+
+	NewBlobs  map[string]messages.Reference // the staged blobs that the values name, by URL
+	Unstage   func()                        // releases NewBlobs before the attempt ends; nil if there are none
+	BlobError error                         // as in Done
 }
 
 // Stray is an uncaught error that fails no call, such as the rejection of a promise that a

@@ -134,6 +134,13 @@ func (as *actors) commit(a *account, c *tracked, m *messages.Complete) {
 	}
 }
 
+// sameState compares two states without their handles, which have several forms.
+func sameState(a, b string) bool {
+	first, _ := standin.SplitCopy([]byte(a))
+	second, _ := standin.SplitCopy([]byte(b))
+	return string(first) == string(second)
+}
+
 func accountOf(text string) (a standin.Account) {
 	_ = json.Unmarshal([]byte(text), &a) // an actor without state is the zero account
 	return a
@@ -159,7 +166,7 @@ func (as *actors) finish() {
 	sum := int64(0)
 	for _, id := range slices.SortedFunc(maps.Keys(as.all), func(a, b Actor) int { return cmp.Or(cmp.Compare(a.Processor, b.Processor), cmp.Compare(a.ID, b.ID)) }) {
 		a, state := as.all[id], as.final.State(id)
-		if state != a.state {
+		if !sameState(state, a.state) {
 			as.report(PromiseActors, "actor %s has the state %s, and its last method committed %s", id.ID, state, a.state)
 		}
 		if !Linearizable(a.ops) {

@@ -32,7 +32,7 @@ func (is *items) observe(c *tracked) {
 		}
 		s := cmp.Or(is.streams[c.id], &stream{})
 		is.streams[c.id] = s
-		if cmp.Or(string(m.Checkpoint), "0") != strconv.Itoa(s.count) {
+		if checkpoint, _ := standin.SplitCopy(m.Checkpoint); cmp.Or(string(checkpoint), "0") != strconv.Itoa(s.count) {
 			is.report(PromiseItems, "generator %s resumes from checkpoint %q after %d items", c.id, m.Checkpoint, s.count)
 		}
 	case *messages.AppendItems:

@@ -15,6 +15,7 @@ import (
 	"strconv"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/standin"
 )
 
 // In a run with blobs, clients and functions send their strings as blobs, and replace the handles
@@ -90,19 +91,12 @@ func readBlob(handle []byte, open func(messages.Handle) (io.ReadCloser, error)) 
 func (c *child) runWithBlobs(function Function, known bool, q request) (messages.Outcome, []byte, *messages.Failure) {
 	artifacts := map[string]messages.Handle{}
 	for _, place := range q.arguments.Places() {
-		var err error
-		*place, err = ResolveBlobs(*place, func(h messages.Handle) (io.ReadCloser, error) {
-			artifacts["input"] = h
-			_, hash, _ := messages.ParseBlobURL(h.URL)
-			return c.openInput(hash)
-		})
-		if errors.Is(err, ErrBadBlob) {
-			c.note(fmt.Sprintf("%scall %s: %v", NoteBadBlob, q.call, err))
-		} else if errors.Is(err, fs.ErrNotExist) && !isClosed(c.killed) {
-			c.note(NoteMissingBlob + artifacts["input"].URL)
+		value, last, failure := c.readInput(q, *place)
+		if failure != nil {
+			return messages.Outcome_EXCEPTION, nil, failure
 		}
-		if err != nil {
-			return messages.Outcome_EXCEPTION, nil, &messages.Failure{Type: "OSError", Message: "cannot read an input"}
+		if *place = value; last.URL != "" {
+			artifacts["input"] = last
 		}
 	}
 	outcome, result, failure := function.run(known, q)
@@ -115,6 +109,51 @@ func (c *child) runWithBlobs(function Function, known bool, q request) (messages
 		result, _ = json.Marshal(c.sendBlob(q, 0, result))
 	}
 	return outcome, result, failure
+}
+
+// readInput replaces the handles in a text with their values. It also returns the last handle.
+func (c *child) readInput(q request, text []byte) (value []byte, last messages.Handle, _ *messages.Failure) {
+	value, err := ResolveBlobs(text, func(h messages.Handle) (io.ReadCloser, error) {
+		last = h
+		_, hash, _ := messages.ParseBlobURL(h.URL)
+		return c.openInput(hash)
+	})
+	if errors.Is(err, ErrBadBlob) {
+		c.note(fmt.Sprintf("%scall %s: %v", NoteBadBlob, q.call, err))
+	} else if errors.Is(err, fs.ErrNotExist) && !isClosed(c.killed) {
+		c.note(NoteMissingBlob + last.URL)
+	}
+	if err != nil {
+		return nil, last, &messages.Failure{Type: "OSError", Message: "cannot read an input"}
+	}
+	return value, last, nil
+}
+
+// checkCopies compares a call's state and checkpoint with the copies in their blobs. A durable call
+// cannot read blobs.
+func (c *child) checkCopies(q request, s *messages.Start) *messages.Failure {
+	for _, text := range [][]byte{s.State, s.Checkpoint} {
+		value, handle := standin.SplitCopy(text)
+		if handle == nil || s.Kind.Durable() {
+			continue
+		}
+		if copied, _, failure := c.readInput(q, handle); failure != nil {
+			return failure
+		} else if !bytes.Equal(copied, value) {
+			c.note(fmt.Sprintf("%scall %s: the blob of %s has %s", NoteBadBlob, q.call, value, copied))
+		}
+	}
+	return nil
+}
+
+// sendCopies adds blobs to the state and the checkpoints of an attempt.
+func (c *child) sendCopies(q request, kind messages.FunctionKind, a standin.Attempt) {
+	number := uint32(0)
+	a.AddCopies(kind, func(value []byte) []byte {
+		number++
+		handle, _ := json.Marshal(c.sendBlob(q, number, value)) // a handle always has a JSON form
+		return handle
+	})
 }
 
 // sendBlob sends the blob for a value in one frame. If that fails, so does the call's last frame.

@@ -175,7 +175,13 @@ func (c *child) runStateful(q request) *messages.Complete {
 	if err != nil {
 		panic(fmt.Sprintf("read the context of call %s: %v", q.call, err))
 	}
+	if failure := c.checkCopies(q, s); failure != nil {
+		return &messages.Complete{Outcome: messages.Outcome_EXCEPTION, Failure: failure}
+	}
 	a := c.runner.Run(s)
+	if UsesBlobs() {
+		c.sendCopies(q, s.Kind, a)
+	}
 	if a.Miss > 0 {
 		return &messages.Complete{Outcome: missed, Result: strconv.AppendUint(nil, uint64(a.Miss), 10)}
 	}

@@ -26,7 +26,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		}
 		response.Call = call
 	case q.GetCallBlobs() != nil:
-		named, err := partition.CallBlobs(state, messages.CallIDFrom(q.GetCallBlobs().Id), now)
+		named, err := partition.CallBlobs(state, messages.CallIDFrom(q.GetCallBlobs().Id), q.GetCallBlobs().Hash, now)
 		if err != nil {
 			return nil, err
 		}
@@ -78,7 +78,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		}
 		response.Mailboxes = page
 	case q.GetActors() != nil:
-		page, err := partition.Actors(state, q.GetActors())
+		page, err := partition.Actors(state, messages.GroupID(q.GetGroup()), q.GetActors())
 		if err != nil {
 			return nil, err
 		}

@@ -14,10 +14,21 @@ const (
 	cachedFor       = time.Minute
 )
 
-// blobSet holds the blobs that a call or upload names. It is immutable.
+// blobSet holds the blobs that a call or upload names. Of a state, items and a checkpoint, it has
+// only the blob that it was read for. It is immutable.
 type blobSet struct {
-	sizes  map[blob.Hash]uint64
-	upload *messages.SetUpload // nil for a call
+	sizes     map[blob.Hash]uint64
+	upload    *messages.SetUpload // nil for a call
+	processor string              // of an actor's state; empty for a call or upload
+}
+
+// has reports whether the set, which may be nil, has a blob.
+func (s *blobSet) has(hash []byte) bool {
+	if s == nil || hash == nil {
+		return false
+	}
+	_, ok := s.sizes[blob.Hash(hash)]
+	return ok
 }
 
 // cacheable is false for an upload, so that its deletion takes effect immediately on every node.

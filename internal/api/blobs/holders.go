@@ -92,7 +92,7 @@ func (s *Service) Explain(ctx context.Context, id messages.CallID, why *messages
 	if err != nil || known.countUp(slices.Collect(maps.Keys(known))) == len(known) {
 		return
 	}
-	set, err := s.readSet(ctx, id)
+	set, err := s.readSet(ctx, id, nil)
 	if err != nil {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -16,7 +17,7 @@ const opRead = "read blob"
 
 // errNotFound is the same for every cause, so that it does not confirm a guessed hash or ID.
 var errNotFound = messages.Errorf(messages.NotFound, opRead, "", "the blob does not exist, or you do not have permission to read it").
-	WithHint("a blob from a call expires when the call's record is deleted; an uploaded blob expires after 24 hours")
+	WithHint("a blob from a call expires when the call's record is deleted, and one from an actor's state when the state no longer has it; an uploaded blob expires after 24 hours")
 
 // resolver checks the handles of one request.
 type resolver struct {
@@ -44,18 +45,11 @@ func (r *resolver) resolve(ctx context.Context, url string) (messages.Reference,
 	if !ok {
 		return messages.Reference{}, errNotFound
 	}
-	set, err := r.permitted(ctx, id)
+	set, err := r.permitted(ctx, id, hash[:])
 	if err != nil {
 		return messages.Reference{}, err
 	}
 	size, ok := set.sizes[hash]
-	if !ok && set.cacheable() { // the call may have gained the blob since the set was cached
-		if set, err = r.service.readSet(ctx, id); err != nil {
-			return messages.Reference{}, err
-		}
-		r.sets[id] = set
-		size, ok = set.sizes[hash]
-	}
 	if !ok && plant.On(plant.HashGrantsAccess) {
 		if found, _ := r.service.records(ctx, id.Partition(), &messages.BlobsQuery{Hashes: [][]byte{hash[:]}}); len(found) > 0 {
 			return found[0].Reference(), nil
@@ -67,18 +61,20 @@ func (r *resolver) resolve(ctx context.Context, url string) (messages.Reference,
 	return messages.Reference{Hash: hash, Size: size, Blob: true}, nil
 }
 
-// permitted returns the blobs of a call or upload, if it is readable.
-func (r *resolver) permitted(ctx context.Context, id messages.CallID) (set *blobSet, err error) {
-	if set = r.sets[id]; set != nil {
+// permitted returns the blobs of a call, an upload or an actor's state, if it is readable. The set has
+// the given hash if the owner names it. A nil hash selects all blobs.
+func (r *resolver) permitted(ctx context.Context, id messages.CallID, hash []byte) (set *blobSet, err error) {
+	if set = r.sets[id]; set.has(hash) {
 		return set, nil
 	}
-	if set = r.service.cache.get(id); set == nil {
-		if set, err = r.service.readSet(ctx, id); err != nil {
+	if set = r.service.cache.get(id); !set.has(hash) { // a call can gain blobs after its set was cached
+		if set, err = r.service.readSet(ctx, id, hash); err != nil {
 			return nil, err
 		}
 	}
-	if id != r.own {
-		if err := r.service.guard.AllowBlobs(ctx, r.processor, id, set.upload); err != nil {
+	if id != r.own || set.processor != "" {
+		owner := guard.BlobOwner{ID: id, Upload: set.upload, Processor: set.processor}
+		if err := r.service.guard.AllowBlobs(ctx, r.processor, owner); err != nil {
 			return nil, conceal(ctx, err)
 		}
 	}
@@ -98,8 +94,8 @@ func conceal(ctx context.Context, err error) error {
 	return rpc.Annotate(ctx, err, opRead, "")
 }
 
-// readSet reads which blobs a call or upload names.
-func (s *Service) readSet(ctx context.Context, id messages.CallID) (*blobSet, error) {
+// readSet reads which blobs a call, an upload or an actor's state names.
+func (s *Service) readSet(ctx context.Context, id messages.CallID, hash []byte) (*blobSet, error) {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	possible, err := s.enabled(bounded)
@@ -110,11 +106,11 @@ func (s *Service) readSet(ctx context.Context, id messages.CallID) (*blobSet, er
 		return nil, conceal(ctx, err)
 	}
 	response, err := s.query(bounded, &messages.QueryRequest{Group: uint32(id.Partition()),
-		Query: &messages.QueryRequest_CallBlobs{CallBlobs: &messages.CallBlobsQuery{Id: id.Bytes()}}})
+		Query: &messages.QueryRequest_CallBlobs{CallBlobs: &messages.CallBlobsQuery{Id: id.Bytes(), Hash: hash}}})
 	if err != nil {
 		return nil, conceal(ctx, err)
 	}
-	set := &blobSet{upload: response.GetCallBlobs().GetUpload(), sizes: map[blob.Hash]uint64{}}
+	set := &blobSet{upload: response.GetCallBlobs().GetUpload(), processor: response.GetCallBlobs().GetProcessor(), sizes: map[blob.Hash]uint64{}}
 	for _, r := range messages.UnpackBlobs(response.GetCallBlobs().GetBlobs()) {
 		set.sizes[r.Hash] = r.Size
 	}

@@ -196,7 +196,7 @@ func (s *Service) serveDelete(w http.ResponseWriter, r *http.Request, text strin
 	if err != nil {
 		return errNotFound
 	}
-	set, err := (&resolver{service: s}).permitted(ctx, id)
+	set, err := (&resolver{service: s}).permitted(ctx, id, nil)
 	if err != nil {
 		return err
 	}

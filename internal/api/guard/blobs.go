@@ -18,21 +18,29 @@ func (g *Guard) Authenticate(ctx context.Context) error {
 	return g.refused(ctx, messages.BlobPath, g.allow(ctx, g.now(), rule, nil))
 }
 
-// AllowBlobs returns an error if a processor's account may not read the blobs of a call or upload.
-// If processor is empty, it checks the sender of the request. upload is nil for a call.
-func (g *Guard) AllowBlobs(ctx context.Context, processor string, id messages.CallID, upload *messages.SetUpload) error {
+// BlobOwner is the call, upload or actor's state in the URL of a blob.
+type BlobOwner struct {
+	ID        messages.CallID
+	Upload    *messages.SetUpload // set for an upload
+	Processor string              // set for an actor's state: the ID of the actor's processor
+}
+
+// AllowBlobs returns an error if a processor's account may not read the blobs of an owner. If
+// processor is empty, it checks the sender of the request.
+func (g *Guard) AllowBlobs(ctx context.Context, processor string, owner BlobOwner) error {
 	if !g.Closed() {
 		return nil
 	}
-	err := g.allowBlobs(ctx, processor, id, upload)
+	err := g.allowBlobs(ctx, processor, owner)
 	if isRefusal(err) { // the permission may have just been added on another node
 		g.catchUp(ctx)
-		err = g.allowBlobs(ctx, processor, id, upload)
+		err = g.allowBlobs(ctx, processor, owner)
 	}
 	return g.refused(ctx, messages.BlobPath, err)
 }
 
-func (g *Guard) allowBlobs(ctx context.Context, processor string, id messages.CallID, upload *messages.SetUpload) error {
+func (g *Guard) allowBlobs(ctx context.Context, processor string, owner BlobOwner) error {
+	id, upload := owner.ID, owner.Upload
 	readers, err := g.blobReaders(ctx, processor)
 	if err != nil {
 		return err
@@ -42,6 +50,12 @@ func (g *Guard) allowBlobs(ctx context.Context, processor string, id messages.Ca
 		switch {
 		case who.mayAll():
 			return nil
+		case owner.Processor != "" && who.bound.runsFunctionsOf(owner.Processor):
+			return nil
+		case owner.Processor != "":
+			if err := g.has(ctx, who, access.ReadActors(owner.Processor)); !isRefusal(err) {
+				return err
+			}
 		case upload == nil:
 			if err := g.checkNeeds(ctx, who, rule.Needs(&messages.GetCallRequest{Id: id.String()})); !isRefusal(err) {
 				return err

@@ -40,6 +40,11 @@ func (b *binding) allows(right access.Right, s subject, own bool) (ok bool, why 
 	return false, ""
 }
 
+// runsFunctionsOf reports whether b, which may be nil, belongs to the functions of a processor.
+func (b *binding) runsFunctionsOf(processor string) bool {
+	return b != nil && b.processor == processor && b.right == "READ_SOCKET"
+}
+
 // accountOf returns a processor's account with one permission on its sockets.
 func accountOf(prefix string, o *messages.Object, right access.Right) *identity {
 	name := prefix + o.Name

@@ -20,7 +20,10 @@ import (
 )
 
 // Actors serves flow.v1.Actors.
-type Actors struct{ service }
+type Actors struct {
+	service
+	blobs *blobs.Service
+}
 
 // class is an actor class in a processor.
 type class struct {
@@ -63,7 +66,7 @@ func (s *Actors) Get(ctx context.Context, request *connect.Request[messages.GetA
 func (s *Actors) Set(ctx context.Context, request *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error) {
 	const op = "set state of"
 	m := request.Msg
-	state, err := parseState(op, subjectOf(m.Class, m.ActorId), m.State)
+	state, err := s.parseState(ctx, op, m.Class, m.ActorId, m.State)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +78,7 @@ func (s *Actors) Set(ctx context.Context, request *connect.Request[messages.SetA
 		if m.AddUpTo == 0 || m.CreateId == "" {
 			return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Class, m.ActorId), "the fields create_id and create_state must be set together, and also require add_up_to")
 		}
-		if change.CreateState, err = parseState(op, subjectOf(m.Class, m.CreateId), m.CreateState); err != nil {
+		if change.CreateState, err = s.parseState(ctx, op, m.Class, m.CreateId, m.CreateState); err != nil {
 			return nil, err
 		}
 	}
@@ -92,12 +95,18 @@ func subjectOf(class, id string) string {
 	return "actor " + class + " " + id[:min(len(id), messages.MaxMailboxKey)]
 }
 
-// parseState returns a state as compact JSON.
-func parseState(op, subject, text string) ([]byte, error) {
+// parseState returns a state as compact JSON with stored handles.
+func (s *Actors) parseState(ctx context.Context, op, class, id, text string) (_ []byte, err error) {
+	subject := subjectOf(class, id)
 	invalid := func(format string, args ...any) *messages.Error {
 		return messages.Errorf(messages.Invalid, op, subject, format, args...)
 	}
-	if err := blobs.Forbid(op, subject, "the state of an actor", text); err != nil {
+	if access.IsResultStore(class) || s.cluster.Level() < messages.LevelStateBlobs {
+		err = blobs.Forbid(op, subject, "the state of an actor", text)
+	} else {
+		err = s.blobs.Importer(ctx).Text(&text).Err()
+	}
+	if err != nil {
 		return nil, err
 	}
 	var state bytes.Buffer
@@ -105,13 +114,13 @@ func parseState(op, subject, text string) ([]byte, error) {
 	if err == nil {
 		err = json.Compact(&state, value)
 	}
-	switch {
+	switch size := len(messages.ExportBlobs(state.Bytes(), messages.CallID{})); { // as a worker measures it
 	case err != nil:
 		return nil, invalid("%v", err).WithHint("the state must be valid JSON")
 	case !bytes.HasPrefix(state.Bytes(), []byte("{")):
 		return nil, invalid("the state must be a JSON object").WithHint(`the object's fields are the actor's attributes, such as {"count": 0}`)
-	case state.Len() > messages.MaxState:
-		return nil, invalid("the state is too large: %d bytes (limit %d)", state.Len(), messages.MaxState)
+	case max(size, state.Len()) > messages.MaxState:
+		return nil, invalid("the state is too large: %d bytes (limit %d)", max(size, state.Len()), messages.MaxState)
 	}
 	return state.Bytes(), nil
 }
@@ -125,6 +134,12 @@ func (s *Actors) actor(ctx context.Context, op, name, id string, change *message
 	}
 	subject := subjectOf(name, id)
 	c, err := s.class(bounded, op, name)
+	if err == nil && messages.HasBlobs(change.GetState()) {
+		// A transfer can take longer than a request's usual timeout.
+		err = s.cluster.Bring(ctx, messages.GroupID(c.processor.GetProcessor().Partition), true, messages.TakeApart(s.cluster.Level(), []*[]byte{&change.State}, messages.MaxInline))
+		bounded, cancel = context.WithTimeout(ctx, rpc.Patience)
+		defer cancel()
+	}
 	if err == nil && change != nil {
 		change.Processor, change.Class, change.ActorId = c.processor.Id, c.name, id
 		if access.IsResultStore(name) {

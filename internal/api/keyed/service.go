@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/api/blobs"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
@@ -23,9 +24,9 @@ type service struct {
 }
 
 // New creates the services. api.New registers them.
-func New(cluster backend.Cluster, reads *backend.Reader) (*Mailboxes, *Actors) {
+func New(cluster backend.Cluster, reads *backend.Reader, stored *blobs.Service) (*Mailboxes, *Actors) {
 	s := service{cluster, reads}
-	return &Mailboxes{s}, &Actors{s}
+	return &Mailboxes{s}, &Actors{s, stored}
 }
 
 // query performs a linearizable read of a partition.

@@ -118,7 +118,7 @@ func callsNaming(view kv.View, blobs map[blob.Hash]bool) (ids []messages.CallID)
 	for places := range call.Ascend(view, 0) {
 		for seq := places.First; seq <= places.Last; seq++ {
 			id := call.At(view, call.Place{Seq: seq, Block: places.Block}).ID()
-			named, _ := partition.CallBlobs(view, id, 0) // a dropped call names nothing
+			named, _ := partition.CallBlobs(view, id, nil, 0) // a dropped call names nothing
 			if slices.ContainsFunc(messages.UnpackBlobs(named.GetBlobs()), func(r messages.Reference) bool { return blobs[r.Hash] }) {
 				ids = append(ids, id)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -49,6 +50,7 @@ func saveState(ctx *apply.Context, id keyed.ID, state actor.State) {
 		class.Actors++
 		class.Save(ctx.Tx)
 	}
+	exchangeStateBlobs(ctx, id, state.JSON)
 	state.Save(ctx.Tx, id)
 }
 
@@ -59,6 +61,7 @@ func deleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
 	}
 	dropExpiry(ctx, id)
 	if class, ok := actor.LoadClass(ctx.Tx, id.Scope); ok && actor.Exists(ctx.Tx, id) {
+		exchangeStateBlobs(ctx, id, nil)
 		actor.Delete(ctx.Tx, id)
 		class.Actors--
 		class.Save(ctx.Tx)
@@ -170,8 +173,11 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 	if len(c.ActorId) > messages.MaxMailboxKey {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "the ID is too long: %d bytes (limit %d)", len(c.ActorId), messages.MaxMailboxKey)
 	}
-	if problem := checkState(c.State); c.Replace && problem != "" {
+	if problem := checkState(ctx, c.State); c.Replace && problem != "" {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "%s", problem)
+	}
+	if refusal := values.CheckPresent(ctx, op, func() string { return subject }, storedBlobs(ctx, c.State, c.CreateState)); refusal != nil {
+		return nil, refusal
 	}
 	id := keyed.ID{Scope: class.Scope, Name: c.ActorId}
 	if key := keyed.Load(ctx.Tx, id); key.Permits > 0 {
@@ -224,22 +230,25 @@ func removeClass(ctx *apply.Context, class *actor.Class, processor, name string)
 }
 
 // PurgeClass deletes up to budget entries of a removed class, and sets a timer for the rest. It
-// returns their number.
+// returns their number. Each handle of a blob counts as an entry.
 func PurgeClass(ctx *apply.Context, t timer.Timer, budget int) int {
-	keys := actor.Remains(ctx.Tx, uint32(t.Number()), t.Value, budget)
-	for _, key := range keys {
+	work := 0
+	for _, key := range actor.Remains(ctx.Tx, uint32(t.Number()), t.Value, budget) {
 		if r, ok := actor.ReminderAt(ctx.Tx, key); ok {
 			cancelReminder(ctx, r, 0, "the actor's class was removed")
 		} else if id, ok := actor.ExpiryOf(key); ok {
 			dropExpiry(ctx, id)
+		} else if id, ok := actor.StateOf(key); ok {
+			work += purgeState(ctx, id)
 		} else {
 			ctx.Tx.Delete(key)
 		}
+		if work++; work >= budget {
+			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: t.Target, Value: key})
+			break
+		}
 	}
-	if len(keys) >= budget {
-		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: t.Target, Value: keys[len(keys)-1]})
-	}
-	return max(1, len(keys))
+	return max(1, work)
 }
 
 // scopeRemoved reports whether the socket or class of a scope is gone.

@@ -259,7 +259,7 @@ func TestAdditionAndCreationAreAtomic(t *testing.T) {
 	w.Do(add(`{"b":2}`, "cy", `{"n":2}`))
 	w.Refuse(messages.Conflict, "limit 2", add(`{"x":1}`, "eve", `{}`))
 
-	page, err := partition.Actors(w.State, &messages.ActorsQuery{Processor: "P", Class: "Cart", State: true, ActorIds: []string{"cy", "eve", "ada", "bob"}})
+	page, err := partition.Actors(w.State, Partition, &messages.ActorsQuery{Processor: "P", Class: "Cart", State: true, ActorIds: []string{"cy", "eve", "ada", "bob"}})
 	if err != nil || len(page.Actors) != 4 || page.Total != 3 {
 		t.Fatalf("actors = %v, %v", page, err)
 	}
@@ -282,11 +282,11 @@ func TestStateOutlivesSocketsButNotItsClass(t *testing.T) {
 		for _, id := range []string{"A", "add", "nudge", "count"} {
 			w.Do(&messages.RemoveSocket{Socket: id})
 		}
-		page, err := partition.Actors(w.State, &messages.ActorsQuery{Processor: "P", Class: "Cart", Rows: 200})
+		page, err := partition.Actors(w.State, Partition, &messages.ActorsQuery{Processor: "P", Class: "Cart", Rows: 200})
 		if err != nil || page.Total != 300 {
 			t.Fatalf("actors = %v, %v", page, err)
 		}
-		rest, err := partition.Actors(w.State, &messages.ActorsQuery{Processor: "P", Class: "Cart", Rows: 200, PageToken: page.NextPageToken})
+		rest, err := partition.Actors(w.State, Partition, &messages.ActorsQuery{Processor: "P", Class: "Cart", Rows: 200, PageToken: page.NextPageToken})
 		if err != nil || len(page.Actors) != 200 || len(rest.Actors) != 100 || rest.NextPageToken != "" {
 			t.Errorf("pages of %d and %d actors, %v", len(page.Actors), len(rest.GetActors()), err)
 		}

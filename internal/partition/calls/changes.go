@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/plugs"
 	"github.com/elasticcode/flow/internal/partition/state/actor"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
@@ -33,7 +33,7 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 		return nil
 	}
 	if len(c.State) > 0 {
-		if problem := checkState(c.State); problem != "" {
+		if problem := checkState(ctx, c.State); problem != "" {
 			return badResult("%s", problem)
 		}
 	}
@@ -66,13 +66,13 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 }
 
 // checkState describes why a value cannot be an actor's state, or returns "".
-func checkState(state []byte) string {
+func checkState(ctx *apply.Context, state []byte) string {
 	switch {
 	case len(state) > messages.MaxState:
 		return fmt.Sprintf("the actor's state is too large: %d bytes (limit %d)", len(state), messages.MaxState)
-	case len(messages.BlobsIn(state)) > 0:
+	case !hasStateBlobs(ctx) && len(messages.BlobsIn(state)) > 0:
 		return "the actor's state cannot contain files or stored blobs"
-	case !utf8.Valid(state) || !json.Valid(state) || bytes.TrimSpace(state)[0] != '{':
+	case !plugs.IsText(ctx.Partition.Level, state) || !json.Valid(state) || bytes.TrimSpace(state)[0] != '{':
 		return "the actor's state must be a JSON object"
 	}
 	return ""

@@ -44,7 +44,7 @@ func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messa
 		return stale(ctx, id), nil
 	}
 	lease := l.Leases[i]
-	if refusal := values.CheckPresent(ctx, "complete", id.String, resultReferences(c)); refusal != nil {
+	if refusal := values.CheckPresent(ctx, "complete", id.String, append(resultReferences(c), storedBlobs(ctx, c.Changes.GetState())...)); refusal != nil {
 		return nil, refusal
 	}
 	if c.Outcome == messages.Outcome_CRASH {

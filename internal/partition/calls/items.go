@@ -2,7 +2,6 @@ package calls
 
 import (
 	"slices"
-	"unicode/utf8"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/partition/apply"
@@ -10,6 +9,8 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/item"
 	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -34,7 +35,10 @@ func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, 
 	if c.Number <= last {
 		return ctx.Unchanged(apply.Completed(false, rec)), nil
 	}
-	if refusal := checkAppend(rec, c, last); refusal != nil {
+	if refusal := checkAppend(ctx, rec, c, last); refusal != nil {
+		return nil, refusal
+	}
+	if refusal := values.CheckPresent(ctx, opAppend, id.String, append(storedBlobs(ctx, c.Items...), storedBlobs(ctx, c.Checkpoint)...)); refusal != nil {
 		return nil, refusal
 	}
 	k := ctx.MustSocket(rec.Socket)
@@ -44,15 +48,16 @@ func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, 
 		return nil, refusal
 	}
 
-	items, offset := c.Items, stream.Next
+	items, offset, owner := c.Items, stream.Next, value.ItemsOwner(rec.Seq)
 	if len(c.Checkpoint) > 0 {
+		values.Exchange(ctx, owner, messages.BlobsIn(c.Checkpoint), messages.BlobsIn(item.Checkpoint(ctx.Tx, rec.Seq)))
 		item.SetCheckpoint(ctx.Tx, rec.Seq, c.Checkpoint)
 		rec.Crashes, rec.Lost = 0, 0 // the call is making progress
 		if plant.On(plant.CheckpointBeforeItem) && len(items) > 1 {
 			items = items[:len(items)-1]
 		}
 	}
-	stream.Append(ctx.Tx, items)
+	values.Exchange(ctx, owner, storedBlobs(ctx, items...), stream.Append(ctx.Tx, items))
 	stream.Attempt, stream.Number = c.Attempt, c.Number
 	stream.Save(ctx.Tx)
 	rec.Items, rec.Appended, rec.Expires, rec.Lastupdated = stream.Next, true, 0, ctx.Now
@@ -64,14 +69,15 @@ func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, 
 	return reply, nil
 }
 
-func checkAppend(rec *call.Record, c *messages.AppendItems, last uint64) *messages.Error {
+func checkAppend(ctx *apply.Context, rec *call.Record, c *messages.AppendItems, last uint64) *messages.Error {
 	invalid := func(format string, args ...any) *messages.Error {
 		return messages.Errorf(messages.Invalid, opAppend, "call "+rec.ID().String(), format, args...)
 	}
-	if len(messages.BlobsIn(c.Checkpoint)) > 0 || slices.ContainsFunc(c.Items, func(one []byte) bool { return len(messages.BlobsIn(one)) > 0 }) {
+	hasBlobs := func(text []byte) bool { return len(messages.BlobsIn(text)) > 0 }
+	if !hasStateBlobs(ctx) && (hasBlobs(c.Checkpoint) || slices.ContainsFunc(c.Items, hasBlobs)) {
 		return invalid("items and checkpoints cannot contain files or stored blobs")
 	}
-	isValue := func(text []byte) bool { return utf8.Valid(text) && messages.IsJSON(text) }
+	isValue := func(text []byte) bool { return plugs.IsText(ctx.Partition.Level, text) && messages.IsJSON(text) }
 	size := 0
 	for _, one := range c.Items {
 		if size += len(one); !isValue(one) {

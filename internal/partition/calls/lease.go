@@ -81,6 +81,11 @@ func stateOf(view kv.View, rec *call.Record) actor.State {
 	if !rec.Kind.Method() {
 		return actor.State{}
 	}
+	if isReader(rec) {
+		if snapshot, ok := actor.LoadSnapshot(view, rec.Seq); ok {
+			return snapshot
+		}
+	}
 	return actor.Load(view, keyed.Of(rec.Call))
 }
 
@@ -88,6 +93,9 @@ func stateOf(view kv.View, rec *call.Record) actor.State {
 func addStored(view kv.View, start *messages.Start, rec *call.Record, state actor.State) {
 	if rec.Kind.Method() {
 		start.ActorId, start.State, start.StateTag = rec.MailboxKey, state.JSON, state.Tag
+		if messages.HasBlobs(state.JSON) {
+			start.StateId = actor.StateID(rec.ID().Partition(), keyed.Of(rec.Call)).Bytes()
+		}
 	}
 	if rec.Appended {
 		start.Checkpoint = item.Checkpoint(view, rec.Seq)

@@ -83,6 +83,7 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 	rec := Load(ctx, l.Seq)
 	k := ctx.MustSocket(rec.Socket)
 	unlease(ctx, k)
+	releaseSnapshot(ctx, rec)
 	if !l.Aborting {
 		then(k, rec)
 	} else {

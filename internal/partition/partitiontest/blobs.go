@@ -55,7 +55,7 @@ func (w *World) WantBlobs(call string, names ...string) {
 	for _, name := range names {
 		want = append(want, BlobOf(name).Reference())
 	}
-	named, err := partition.CallBlobs(w.State, ID(call), w.Now)
+	named, err := partition.CallBlobs(w.State, ID(call), nil, w.Now)
 	if got := messages.UnpackBlobs(named.GetBlobs()); err != nil || !slices.Equal(got, messages.Distinct(want)) {
 		w.T.Errorf("call %s names %d blobs (%v), want %v", call, len(got), err, names)
 	}

@@ -70,7 +70,7 @@ func (w *World) Commit(s *messages.Start, changes *messages.Changes) messages.Re
 // Actor returns an actor of the class Cart.
 func (w *World) Actor(id string) *messages.ActorInfo {
 	w.T.Helper()
-	page, err := partition.Actors(w.State, &messages.ActorsQuery{Processor: "P", Class: "Cart", ActorId: &id})
+	page, err := partition.Actors(w.State, Partition, &messages.ActorsQuery{Processor: "P", Class: "Cart", ActorId: &id})
 	if err != nil {
 		w.T.Fatal(err)
 	}

@@ -21,14 +21,14 @@ func Unfit(level uint32, what string, value []byte) string {
 	switch {
 	case len(value) > messages.MaxInline:
 		return storedtext.ValueTooLarge.At(level, what, messages.ValueSize(value), messages.MaxInline)
-	case !isText(level, value) || !messages.IsJSON(value):
+	case !IsText(level, value) || !messages.IsJSON(value):
 		return what + " is not JSON"
 	}
 	return ""
 }
 
-// isText reports whether a value is valid UTF-8, except for the marks of stored handles.
-func isText(level uint32, value []byte) bool {
+// IsText reports whether a value is valid UTF-8, except for the marks of stored handles.
+func IsText(level uint32, value []byte) bool {
 	return utf8.Valid(value) || level >= messages.LevelBlobs &&
 		utf8.Valid(bytes.Replace(value, []byte{0xFF}, []byte{' '}, len(messages.BlobsIn(value))))
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/value"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -21,8 +22,9 @@ func CountBytes(ctx *apply.Context, k *socket.Socket, rec *call.Record, result, 
 		return
 	}
 	rec.RetainedBytes = rec.Size + messages.ValueSize(result) + messages.ValueSize(output)
-	if rec.Large || rec.HasArtifacts {
+	if rec.Large || rec.HasArtifacts || rec.Appended {
 		refs := append(call.Arguments(ctx.Tx, rec).References(), messages.References(result, output, call.Artifacts(ctx.Tx, rec))...)
+		refs = append(refs, values.Held(ctx.Tx, value.ItemsOwner(rec.Seq), nil)...)
 		for _, r := range values.BlobsOf(ctx.Tx, refs) {
 			rec.RetainedBytes += r.Size
 		}

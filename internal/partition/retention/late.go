@@ -12,6 +12,8 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -115,13 +117,14 @@ func promptCalls(ctx *apply.Context, k *socket.Socket, state messages.CallState,
 }
 
 // DropItems deletes up to budget pages of a dropped call's items, and sets a timer for the rest. It
-// returns the number of pages.
+// returns the amount of work.
 func DropItems(ctx *apply.Context, seq uint64, budget int) int {
-	deleted, gone := item.Load(ctx.Tx, seq).Drop(ctx.Tx, min(budget, maxPages))
+	deleted, blobs, gone := item.Load(ctx.Tx, seq).Drop(ctx.Tx, min(budget, maxPages))
+	values.Exchange(ctx, value.ItemsOwner(seq), nil, blobs)
 	if !gone {
 		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.DropItems, Target: timer.Seq(seq)})
 	}
-	return max(1, deleted)
+	return max(1, deleted+len(blobs))
 }
 
 // maxPages limits the pages of items that one step of DropItems reads and deletes.

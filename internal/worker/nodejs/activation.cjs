@@ -2,13 +2,13 @@
 // Instances of actors, and the conversion between their properties and their stored state.
 
 const { marked } = require('elasticcode/lib/arrays.cjs');
-const { File } = require('elasticcode/lib/files.cjs');
+const { Directory, File } = require('elasticcode/lib/files.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
-const { encodeStored } = require('./transaction.cjs');
+const { Originals, draft, hasStoredBlobs, send } = require('./stored.cjs');
 
 /** Throws if a value would have another type after it is stored and loaded. @param {any} value @param {string} path */
 function checkPlain(value, path) {
-  if (Buffer.isBuffer(value) || marked.has(value) || value instanceof File) return;
+  if (Buffer.isBuffer(value) || marked.has(value) || value instanceof File || value instanceof Directory) return;
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== Array.prototype && prototype !== null)
     throw new BadResult(`${path} is of type ${value.constructor?.name}, which JSON cannot restore when the actor's state is loaded; use plain objects, arrays, strings and numbers, or start the property's name with _ or # so that it is not stored`);
@@ -17,15 +17,20 @@ function checkPlain(value, path) {
 
 /** An instance of an actor. Its private properties last from call to call, and the public ones are reloaded. */
 class Activation {
-  /** @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction */
-  constructor(transaction) {
+  /** @param {import('./runner.cjs').AnyRunner} runner @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction */
+  constructor(runner, transaction) {
+    this.runner = runner;
+    this.originals = new Originals();
     transaction.constructing = true;
     this.instance = new transaction.actor();
     transaction.constructing = false;
     /** The properties that the constructor gives a value. @type {string[]} */
     this.preset = [];
     this.preset = this.names().filter((name) => this.instance[name] !== undefined);
-    this.defaults = this.state = this.encode();
+    const encoded = this.encode();
+    this.state = encoded.text;
+    /** The JSON of the constructor's values. It is empty if they need stored blobs, and only a new instance then has them. */
+    this.defaults = hasStoredBlobs(encoded) ? '' : encoded.text;
     /** Whether the stored state lacks a property that the constructor has set. */
     this.hasInitial = false;
     this.tag = '';
@@ -36,33 +41,49 @@ class Activation {
     return Object.keys(this.instance).filter((name) => name[0] !== '_' && typeof this.instance[name] !== 'function');
   }
 
-  encode() {
+  values() {
     /** @type {Record<string, unknown>} */
     const state = {};
     for (const name of this.preset) state[name] = null; // a cleared property must not get its default back
     for (const name of this.names()) if (this.instance[name] !== undefined) state[name] = this.instance[name];
-    const text = encodeStored(state, 'state'); // first, since it rejects cycles
-    checkPlain(state, 'this');
-    return text;
+    return state;
   }
 
-  /** Replaces the public properties with the stored state, and with the constructor's values for the rest. @param {Record<string, unknown>} [stored] */
-  load(stored = {}) {
-    const { instance } = this;
-    this.hasInitial = !this.preset.every((name) => Object.hasOwn(stored, name));
-    const state = this.hasInitial ? { ...decode(this.defaults), ...stored } : stored;
-    for (const name of this.names()) if (!Object.hasOwn(state, name)) delete instance[name];
-    for (const [name, value] of Object.entries(state)) if (name[0] !== '_') Object.defineProperty(instance, name, { value, writable: true, enumerable: true, configurable: true });
-    this.state = this.encode();
+  encode(loaded = false) {
+    const state = this.values();
+    const encoded = draft(this.runner, state, 'state', this.originals, loaded); // first, since it rejects cycles
+    checkPlain(state, 'this');
+    return encoded;
+  }
+
+  /** Reports whether an instance that has been used can load a state. @param {Record<string, unknown>} [stored] */
+  canLoad(stored = {}) {
+    return this.defaults !== '' || this.preset.every((name) => Object.hasOwn(stored, name));
   }
 
   /**
-   * Returns the new state, or "" if it is the one that was loaded.
+   * Replaces the public properties with the stored state, and with the constructor's values for the rest.
+   * @param {Record<string, unknown> | undefined} stored @param {InstanceType<typeof Originals>} originals
+   */
+  load(stored = {}, originals) {
+    const { instance } = this;
+    this.originals = originals;
+    this.hasInitial = !this.preset.every((name) => Object.hasOwn(stored, name));
+    const state = this.hasInitial ? { ...(this.defaults ? decode(this.defaults) : this.values()), ...stored } : stored;
+    for (const name of this.names()) if (!Object.hasOwn(state, name)) delete instance[name];
+    for (const [name, value] of Object.entries(state)) if (name[0] !== '_') Object.defineProperty(instance, name, { value, writable: true, enumerable: true, configurable: true });
+    this.state = this.encode(true).text;
+  }
+
+  /**
+   * Returns the new state and sends its new blobs, or returns "" if it is the one that was loaded.
    * @param {boolean} initial whether values from the constructor count as a change until they are stored
    */
   changed(initial) {
     const state = this.encode();
-    return state === this.state && !(initial && this.hasInitial) ? '' : state;
+    const text = state.text === this.state && !(initial && this.hasInitial) ? '' : send(this.runner, state);
+    if (hasStoredBlobs(state)) for (const name of this.names()) delete this.instance[name]; // an idle instance must not use their memory
+    return text;
   }
 }
 

@@ -1,5 +1,5 @@
 'use strict';
-// Reads the stored blobs in a call's arguments. The node links them into a directory, by their hash.
+// Reads the stored blobs in a call's arguments and context. The node links them into a directory, by their hash.
 
 const fs = require('node:fs');
 const { basename, dirname, join } = require('node:path');
@@ -49,7 +49,7 @@ class Inputs {
     this.directory = directory;
   }
 
-  /** Decodes arguments. @param {string} json @param {(values: any[]) => unknown} [isLazy] reports whether all stored blobs stay files @returns {any[]} */
+  /** Decodes arguments. @param {string} json @param {(values: any[]) => unknown} [isLazy] sees stored blobs as files, and reports whether they stay files @returns {any[]} */
   decode(json, isLazy) {
     if (!hasTags(json)) return decode(json, false);
     const values = decode(json, true, this);

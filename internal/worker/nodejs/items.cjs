@@ -3,7 +3,7 @@
 
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const pipe = require('./pipe.cjs');
-const { encodeStored } = require('./transaction.cjs');
+const { encodeStored } = require('./stored.cjs');
 
 // A generator waits for the node after this many frames or bytes, which bounds the node's buffer.
 const WINDOW_FRAMES = 128;
@@ -31,7 +31,7 @@ class Stream {
       for (;;) {
         const { done, value } = await iterator.next();
         if (done || this.runner.log.seq !== this.seq) return value;
-        if (this.write(encodeStored(value, 'item'))) await this.runner.appended();
+        if (this.write(encodeStored(this.runner, value, 'item'))) await this.runner.appended();
         this.runner.aborts.signal.throwIfAborted();
       }
     } finally {
@@ -60,7 +60,7 @@ class Stream {
 function checkpoint(runner, origin, value) {
   if (origin.scope) throw new TypeError('an actor method or durable function cannot set a checkpoint');
   if (runner.log.seq !== origin.seq) throw new Error('the call has already ended');
-  const text = encodeStored(value, 'checkpoint');
+  const text = encodeStored(runner, value, 'checkpoint');
   if (origin.stream) return origin.stream.checkpoint(text);
   pipe.writeAppend(origin.seq, true, text, '');
   runner.requests.awaitAppended();

@@ -4,10 +4,9 @@
 
 const { delay } = require('elasticcode/lib/duration.cjs');
 const { checkOptions } = require('elasticcode/lib/request.cjs');
-const { BadResult, encode } = require('elasticcode/lib/values.cjs');
+const { BadResult } = require('elasticcode/lib/values.cjs');
 
 // These limits are those of package messages.
-const MAX_STATE = 256 << 10; // bytes of a state, a checkpoint or an item
 const MAX_REQUESTS = 256; // of a turn or a plain method
 const MAX_VALUE = 64 << 20;
 
@@ -17,9 +16,6 @@ const MAX_VALUE = 64 << 20;
 class ReadOnly extends BadResult {
   type = 'read_only';
 }
-
-/** Returns the JSON of a state, a checkpoint or an item. @param {unknown} value @param {string} what */
-const encodeStored = (value, what) => encode(value, what, MAX_STATE);
 
 /** @param {Request} request */
 const sizeOf = ({ args, tree = '' }) => Buffer.byteLength(args) + Buffer.byteLength(tree);
@@ -104,4 +100,4 @@ class Transaction {
   }
 }
 
-module.exports = { MAX_REQUESTS, Transaction, encodeStored, requestJSON, sizeOf };
+module.exports = { MAX_REQUESTS, Transaction, requestJSON, sizeOf };

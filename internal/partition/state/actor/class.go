@@ -8,6 +8,7 @@
 //	A/d/ ID                       the number of delayed calls that are not reminders
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
+//	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses
 //	A/x/ ID                       Expiry; only in a class whose state expires
 package actor
 
@@ -26,6 +27,7 @@ const (
 	delays    = "A/d/"
 	reminders = "A/r/"
 	states    = "A/s/"
+	snapshots = "A/v/"
 	expiries  = "A/x/"
 )
 

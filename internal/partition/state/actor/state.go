@@ -54,10 +54,12 @@ func decode(value []byte) State {
 }
 
 // Save writes an actor's state.
-func (s State) Save(tx kv.Tx, id keyed.ID) {
+func (s State) Save(tx kv.Tx, id keyed.ID) { tx.Set(id.StoreKey(states), s.encode()) }
+
+func (s State) encode() []byte {
 	b := codec.Text(make([]byte, 0, 24+len(s.Tag)+len(s.Node)+len(s.Slot)+len(s.JSON)), s.Tag)
 	b = binary.AppendUvarint(binary.AppendVarint(b, s.Updated), uint64(s.Affinity))
-	tx.Set(id.StoreKey(states), append(codec.Text(codec.Text(b, s.Node), s.Slot), s.JSON...))
+	return append(codec.Text(codec.Text(b, s.Node), s.Slot), s.JSON...)
 }
 
 // Delete removes an actor's state.

@@ -63,11 +63,11 @@ func (s *Stream) Save(tx kv.Tx) {
 	tx.Set(key(heads, s.Seq), b)
 }
 
-// Append stores items, and drops the oldest pages beyond messages.MaxItemBytes. The caller saves
-// the stream.
-func (s *Stream) Append(tx kv.Tx, items [][]byte) {
+// Append stores items, and drops the oldest pages beyond messages.MaxItemBytes. It returns the
+// blobs of the dropped items. The caller saves the stream.
+func (s *Stream) Append(tx kv.Tx, items [][]byte) (dropped []messages.Reference) {
 	if len(items) == 0 {
-		return
+		return nil
 	}
 	var page []byte
 	if last, ok := tx.Get(s.pageKey(s.lastPage)); ok && len(last) < minPage {
@@ -83,21 +83,25 @@ func (s *Stream) Append(tx kv.Tx, items [][]byte) {
 	s.Next += uint64(len(items))
 	s.Bytes += uint64(len(page) - before)
 	for s.Bytes > messages.MaxItemBytes {
-		s.dropPage(tx)
+		dropped = append(dropped, s.dropPage(tx)...)
 	}
+	return dropped
 }
 
-func (s *Stream) dropPage(tx kv.Tx) {
+// dropPage deletes the oldest page, and returns the blobs of its items.
+func (s *Stream) dropPage(tx kv.Tx) (blobs []messages.Reference) {
 	first := s.pageKey(s.First)
 	page, ok := tx.Get(first)
 	if !ok {
 		codec.Fail("call %d has no page of items at offset %d", s.Seq, s.First)
 	}
 	s.Bytes -= uint64(len(page))
-	for range split(page) {
+	for one := range split(page) {
 		s.First++
+		blobs = append(blobs, messages.BlobsIn(one)...)
 	}
 	tx.Delete(first)
+	return blobs
 }
 
 func split(page []byte) iter.Seq[[]byte] {
@@ -133,19 +137,21 @@ func (s *Stream) From(view kv.View, offset uint64) iter.Seq[[]byte] {
 	}
 }
 
-// Drop deletes up to limit pages, and the rest of the stream after the last page. It returns the
-// number of pages deleted, and whether the stream is gone.
-func (s *Stream) Drop(tx kv.Tx, limit int) (deleted int, gone bool) {
-	for ; s.First < s.Next && deleted < limit; deleted++ {
-		s.dropPage(tx)
+// Drop deletes up to limit pages, and the rest of the stream after the last page. Each handle of a
+// blob counts as a page. It returns the number of pages deleted, the blobs of the deleted values, and
+// whether the stream is gone.
+func (s *Stream) Drop(tx kv.Tx, limit int) (deleted int, blobs []messages.Reference, gone bool) {
+	for ; s.First < s.Next && deleted+len(blobs) < limit; deleted++ {
+		blobs = append(blobs, s.dropPage(tx)...)
 	}
 	if s.First < s.Next {
 		s.Save(tx)
-		return deleted, false
+		return deleted, blobs, false
 	}
+	blobs = append(blobs, messages.BlobsIn(Checkpoint(tx, s.Seq))...)
 	tx.Delete(key(heads, s.Seq))
 	tx.Delete(key(checkpoints, s.Seq))
-	return deleted, true
+	return deleted, blobs, true
 }
 
 // SetCheckpoint replaces a call's checkpoint.

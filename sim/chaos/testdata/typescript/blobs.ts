@@ -64,11 +64,10 @@ async function files() {
 async function stateful() {
   const [album, data] = [media.Album.get("ada"), randomBytes(1e5)];
   await album.swap.run(Buffer.from("small"));
-  await assert.rejects(album.swap.run(data), /state, at "cover", .* cannot contain stored blobs/);
-  assert.deepEqual(await album.swap.run(Buffer.alloc(0)), Buffer.from("small"));
+  assert.deepEqual(await album.swap.run(data), Buffer.from("small"));
+  assert.deepEqual(await album.swap.run(Buffer.alloc(0)), data);
   assert.deepEqual(await album.forward.run(data), data);
   while ((await media.Album.get("other").count.run()) !== data.length) await pause(10);
-  await assert.rejects(media.frames.run(), /cannot contain stored blobs/);
 
   const relay = await media.relay.enqueue(array);
   while (!(await relay.awaits()).length) await pause(10);
@@ -82,4 +81,22 @@ async function stateful() {
   await assert.rejects(media.misuse.run(), /a durable function cannot create stored blobs/);
 }
 
-memory().then(files).then(stateful).then(() => console.log("passed"));
+async function stored() {
+  const model = media.Model.get("m");
+  const describe = () => JSON.parse(execFileSync("flowcli", ["-o", "json", "actor", "show", "media.Model", "m"], { encoding: "utf8" }));
+  assert.deepEqual([await model.total.run(), await model.total.run(), describe().state], [1e5, 1e5, null]);
+  await model.train.run(note);
+  const trained = describe();
+  assert.deepEqual([await model.total.run(), await model.notes.run()], [1e5 + 1, "hello"]);
+  assert.deepEqual(describe(), trained);
+  await model.train.run();
+  assert.equal(await model.total.run(), 1e5 + 2);
+  assert.equal(await model.evaluate.run(), 1e5 + 2);
+  assert.deepEqual([describe().state.score, describe().state.source], [1e5 + 2, trained.state.source]);
+
+  const items: any[] = [];
+  for await (const item of (await media.frames.enqueue(note)).items()) items.push(item);
+  assert.deepEqual([await items.pop().text(), items], ["hello", [0, 1, 2].map((i) => Buffer.alloc(1e5, i))]);
+}
+
+memory().then(files).then(stateful).then(stored).then(() => console.log("passed"));

@@ -20,8 +20,41 @@ export function plot(input: File) {
   throw new Error("diverged");
 }
 
-export function* frames() {
-  yield Buffer.alloc(1e5);
+/** The first attempt crashes after two items. */
+export async function* frames(last: File) {
+  const { attempt, checkpoint, lastCheckpoint } = thisCall();
+  for (let i = lastCheckpoint ? lastCheckpoint[0] + 1 : 0; i < 3; i++) {
+    if (i === 2 && attempt === 1) process.kill(process.pid, "SIGKILL");
+    checkpoint(Buffer.alloc(1e5, i));
+    yield Buffer.alloc(1e5, i);
+  }
+  yield file(last.path);
+}
+
+/** @actor */
+export class Model {
+  weights = ones(1e5);
+  source: File | null = null;
+  score = 0;
+
+  train(source?: File) {
+    this.weights[0]++;
+    this.source = source ?? this.source;
+  }
+
+  notes() {
+    return readFileSync(this.source!.path, "utf8");
+  }
+
+  /** @readonly */
+  total() {
+    return sum(this.weights);
+  }
+
+  /** @durable */
+  async evaluate() {
+    return (this.score = await call("media.sum", this.weights));
+  }
 }
 
 /** @durable */
