@@ -207,7 +207,8 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		Functions []struct {
 			Name, Doc, Source string
 			Kind              string
-			Hook              bool // @on_start or @around_call
+			Hook              bool   // @on_start or @around_call
+			Mistyped          string // describes a parameter whose declared type JSON cannot represent
 			Webhook           *messages.Webhook
 			Settings          []struct {
 				Name, Value string
@@ -227,6 +228,9 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 	for _, f := range found.Functions {
 		if f.Hook && m.table != nil { // without a table, hooks do not run and are ordinary functions
 			continue
+		}
+		if f.Mistyped != "" && m.table.GetEdition() >= 2 {
+			return nil, "", messages.Errorf(messages.Invalid, "read module", m.name, "%s, %s", m.file, f.Mistyped)
 		}
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook}
 		for _, s := range f.Settings {

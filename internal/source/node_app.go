@@ -75,7 +75,7 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 	}
 	manifest := &messages.Manifest{}
 	for _, name := range slices.Sorted(maps.Keys(e.Programs)) {
-		m := module{name: name, file: e.Programs[name]}
+		m := module{name: name, file: e.Programs[name], table: c.module.table}
 		text, err := os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(m.file)))
 		if err != nil {
 			return messages.Errorf(messages.Unavailable, "read module", name, "%v", err)

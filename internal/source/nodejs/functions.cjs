@@ -188,6 +188,57 @@ function parameters(f, doc) {
   return all;
 }
 
+/** What a function receives instead of each type that JSON cannot represent. @type {Record<string, string>} */
+const RECEIVED = { Date: 'string', Set: 'T[]', ReadonlySet: 'T[]', Map: 'Record<string, T>', ReadonlyMap: 'Record<string, T>' };
+const CONTAINERS = ['Array', 'ReadonlyArray', 'Record', 'Partial', 'Readonly', 'Required', 'NonNullable'];
+/** The module's own types and imports by name. They hide the built-in types. @type {Map<string, Node>} */
+const ownTypes = new Map();
+
+/** @param {Node[]} body */
+function findOwnTypes(body) {
+  for (const outer of body) {
+    const node = outer.declaration ?? outer;
+    if (node.id?.name && (node.type.startsWith('TS') || isClass(node))) ownTypes.set(node.id.name, node);
+    if (node.type === 'ImportDeclaration') for (const { local } of node.specifiers) ownTypes.set(local.name, local);
+  }
+}
+
+/** Returns a name from RECEIVED that a type requires, at any depth, or "". @param {Node} type @param {Set<Node>} seen @returns {string} */
+function lostType(type, seen = new Set()) {
+  if (!type || seen.has(type)) return '';
+  seen.add(type);
+  const first = (/** @type {Node[]} */ parts) => parts.map((part) => lostType(part, seen)).find(Boolean) ?? '';
+  switch (type.type) {
+    case 'TSTypeReference': {
+      const { name } = type.typeName;
+      if (ownTypes.has(name)) return lostType(ownTypes.get(name), seen);
+      return Object.hasOwn(RECEIVED, name) ? name : CONTAINERS.includes(name) ? first((type.typeArguments ?? type.typeParameters)?.params ?? []) : '';
+    }
+    case 'TSUnionType': // `Date | string` already describes what arrives
+      return first(type.types.filter((/** @type {Node} */ part) => part.typeName?.name !== 'Date' || !type.types.some((/** @type {Node} */ other) => other.type === 'TSStringKeyword')));
+    case 'TSFunctionType':
+    case 'TSMethodSignature':
+      return '';
+    case 'TSInterfaceDeclaration':
+      return first(type.body.body);
+    default:
+      return first(type.types ?? type.members ?? type.elementTypes ?? [type.elementType ?? type.typeAnnotation]);
+  }
+}
+
+/** Describes a parameter whose arguments would never have the declared type, or returns "". @param {string} name @param {Node} f @param {string} doc */
+function mistypedParameter(name, f, doc) {
+  for (const [i, p] of f.params.entries()) {
+    const target = p.type === 'AssignmentPattern' ? p.left : p;
+    const parameter = nameOf(target.argument ?? target) || String(i + 1);
+    const inDoc = /^\??:\s*(\w+)(<.*>|\[\])*\s*$/.exec(documented(parameter, doc))?.[1] ?? '';
+    const lost = target.typeAnnotation ? lostType(target.typeAnnotation) : Object.hasOwn(RECEIVED, inDoc) && !ownTypes.has(inDoc) && inDoc;
+    if (lost && parameter !== 'this')
+      return `line ${p.loc.start.line}: parameter ${parameter} of ${name} is declared with ${lost}, but arguments arrive as JSON; declare ${RECEIVED[lost]} instead, and convert the value in the function`;
+  }
+  return '';
+}
+
 /** Returns the comment directly before a statement. @param {Node} node @param {Node[]} comments */
 function commentOf(node, comments) {
   const last = comments.findLast((c) => c.end <= node.start);
@@ -274,7 +325,7 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
     if (own.some((p) => p.name === 'actor_id')) throw mistake(member, `${name} cannot have a parameter named actor_id; use thisCall().actorId`);
     const id = { name: 'actor_id', kind: POSITIONAL_OR_KEYWORD, has_default: false, default_text: '', type: 'string | bigint' };
     const kind = has('durable') ? 'durable_method' : has('readonly') ? 'readonly_method' : 'method';
-    yield { name, kind, doc, source: text.slice(member.start, member.end), settings: [...shared, ...settings], parameters: [id, ...own] };
+    yield { name, kind, doc, source: text.slice(member.start, member.end), settings: [...shared, ...settings], parameters: [id, ...own], mistyped: mistypedParameter(name, f, doc) };
   }
 }
 
@@ -296,6 +347,7 @@ function webhookOf(name, at, all) {
 function functions() {
   const { program, comments } = parse();
   const defined = definitions(program.body);
+  findOwnTypes(program.body);
   const forOverrides = process.argv[2] === 'defined';
   /** @type {[string, Node, Node][]} */
   const listed = forOverrides ? [...defined].map(([name, { at, value }]) => [name, value, at]) : [...exported(program.body, defined)];
@@ -312,7 +364,7 @@ function functions() {
     if (process.argv[2] === 'tagged' && !has('task') && !has('durable') && !has('webhook')) continue;
     if (has('durable')) checkDurable(name, f, tasks);
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
-    found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
+    found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
   return [...found.values()];
 }
