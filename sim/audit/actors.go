@@ -142,7 +142,8 @@ func sameState(a, b string) bool {
 }
 
 func accountOf(text string) (a standin.Account) {
-	_ = json.Unmarshal([]byte(text), &a) // an actor without state is the zero account
+	value, _ := standin.SplitCopy([]byte(text))
+	_ = json.Unmarshal(value, &a) // an actor without state is the zero account
 	return a
 }
 

@@ -134,6 +134,7 @@ func Argument[T any](a *messages.Arguments, i int) (value T) {
 }
 
 func decode[T any](text []byte) (value T) {
+	text, _ = SplitCopy(text)
 	_ = json.Unmarshal(text, &value) // an absent state or checkpoint is the zero value
 	return value
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
 )
@@ -40,11 +38,6 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 	if s.Kind != f.Kind {
 		// No checker tolerates a stall with this type.
 		return Attempt{End: stall(fmt.Sprintf("%s was started as %s", s.Function, s.Kind))}
-	}
-	if len(s.State)+len(s.Checkpoint) > 0 {
-		s = proto.CloneOf(s)
-		s.State, _ = SplitCopy(s.State)
-		s.Checkpoint, _ = SplitCopy(s.Checkpoint)
 	}
 	fails := r.rng.Float64() < f.Fails
 	switch {

@@ -291,7 +291,8 @@ class Call:
         return _time.from_microseconds(micros) if micros else None
 
     def checkpoint(self, value: Any) -> None:
-        """Stores a JSON value of up to 256 KiB, which a later attempt of this call can read from `last_checkpoint`.
+        """Stores a value, which a later attempt of this call can read from `last_checkpoint`. It can have up to 256 KiB
+        of JSON, and also [files, bytes, arrays and tables](values.md#state-checkpoints-and-items) of any size.
 
         Storing a checkpoint also restarts the call's time limit. The method returns when the value is durable. In a
         generator, it returns immediately, and the value is stored together with the next yielded item.

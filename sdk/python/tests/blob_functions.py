@@ -129,21 +129,10 @@ def workflow(file):
     return Socket(echo).step_without_input([file, create(5), bytes(50_000)])
 
 
-def checkpoint(value):
-    this_call().checkpoint(value)
-
-
-def items(value):
-    yield value
-
-
 @actor
 class Box:
     def __init__(self):
         self.value = None
-
-    def put(self, value):
-        self.value = value
 
     def forward(self, file):
         Socket("blob_functions.Box.measure").submit(this_call().actor_id, file, bytes(50_000))

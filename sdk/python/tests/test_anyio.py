@@ -77,7 +77,7 @@ class AnyIO(unittest.TestCase):
             await anyio.to_thread.run_sync(ran.append, 1)
 
         # Unlike testing.local, a worker does not audit the function.
-        execution = Execution(Program(main, __file__, lambda: ([], {}, None), None, contextlib.nullcontext), "00" * 16, VERSION)
+        execution = Execution(Program(main, __file__, lambda: ([], {}, None), None, None, contextlib.nullcontext), "00" * 16, VERSION)
         self.addCleanup(execution.discard)
         with self.assertRaisesRegex(Stall, f"test_anyio.py:{main.__code__.co_firstlineno + 1}: a durable function cannot use threads"):
             execution.run({"number": 1, "time": 1})

@@ -150,13 +150,6 @@ class Shared:
         for how, verb in ("read", "read"), ("submit", "create"), ("return", "create"):
             self.assertRaisesRegex(RemoteError, f"durable function cannot {verb} a stored blob", socket("misuse").submit(how, DATA).get, 60)
 
-    def test_state_checkpoints_and_items_reject_stored_blobs(self):
-        for value in DATA, self.file():
-            for name, *args in ("Box.put", "b"), ("checkpoint",), ("items",):
-                error = socket(name).submit(*args, value).exception(60)
-                self.assertEqual(error.type, "bad_result")
-                self.assertIn("only in the arguments and results", error.message)
-
     def test_mistakes_name_their_cause(self):
         self.assertRaisesRegex(RemoteError, "made.bin: No such file.*must exist", socket("vanish"))
         self.assertRaisesRegex(RemoteError, "invalid name 'a/b'", socket("artifacts"), ["a/b"])

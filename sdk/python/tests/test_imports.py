@@ -56,7 +56,7 @@ class Imports(unittest.TestCase):
     def test_the_graph_has_imports_of_every_form(self):
         graph = import_graph(PACKAGE)
         self.assertLessEqual({"_transport._client", "_results._pending"}, graph["_results._items"])
-        self.assertIn("_values._codec", graph["_durable._transaction"])  # inside a function
+        self.assertIn("_values._codec", graph["_durable._draft"])  # inside a function
         self.assertIn("tree", graph["call"])  # for annotations
 
     def test_imports_go_one_way(self):

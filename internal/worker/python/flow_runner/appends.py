@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from _thread import allocate_lock  # threading is slow to import
 
-from .bundled._durable._transaction import Rejected, bounded, loads
+from .bundled._durable._draft import Draft
+from .bundled._durable._transaction import Rejected
 from .pipe import APPEND, APPEND_FRAME, APPENDED, LENGTH, receive, send
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Callable
 
 # A generator waits for the node after this many frames or bytes.
 WINDOW_FRAMES, WINDOW_BYTES = 128, 256 << 10
@@ -22,29 +23,25 @@ class Appender:
         self.runner, self.seq = runner, seq
         self.generator = False
         self.types: Any = None  # those of the function, in edition 2
-        self.latest = self.pending = b""  # checkpoints: the newest, and the one that waits for the next item
+        self.last: Callable[[], Any] = lambda: None  # returns the newest checkpoint
+        self.pending = b""  # the checkpoint that waits for the next item
         self.frames = self.size = 0  # since the last wait
         self.closed = False
         self.lock = allocate_lock()  # the function's threads may set checkpoints
 
-    def last(self) -> Any:
-        return loads(self.latest.decode()) if self.latest else None
-
     def checkpoint(self, value: Any) -> None:
-        data = self.encode(value, "checkpoint")
+        draft = Draft(self.runner.results.encode, value, "checkpoint")
+        draft.detach()
         with self.lock:
             if self.closed or self.runner.forked:
                 raise Rejected("checkpoint() cannot be used after the call has ended, or in a child process")
-            self.latest = data
+            data, self.last = draft.send(self.runner.results.store), draft.load
             if self.generator:
                 data, self.pending = self.pending, data
             if data:
                 self.flush()
                 if self.append(b"", data):
                     self.wait()
-
-    def encode(self, value: Any, what: str) -> bytes:
-        return bounded(self.runner.results.encode(value, what), what)
 
     def flush(self) -> None:
         """Waits until the submitted calls are durable. After a checkpoint, the next attempt would not submit them."""
@@ -55,7 +52,7 @@ class Appender:
         """Sends an item with the pending checkpoint, and reports whether the caller must wait for the node."""
         if self.types is not None:
             self.types.check_item(value)
-        item = self.encode(value, "item")
+        item = Draft(self.runner.results.encode, value, "item").send(self.runner.results.store)
         checkpoint, self.pending = self.pending, b""
         return self.append(item, checkpoint)
 

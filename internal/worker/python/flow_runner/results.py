@@ -16,7 +16,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-OUTPUTS = ("result", "plugs", "output")  # the values that can contain stored blobs
+OUTPUTS = ("result", "plugs", "output")  # of a function; state, checkpoints and items go through a Draft
 LARGE = 1 << 20  # bytes of an array or table from which JSON is noticeably slow
 HINTS: set[str] = set()  # that this worker has printed
 
@@ -52,15 +52,19 @@ class Results:
         self.bound, self.stores = bound, stores  # stores: the network supports stored blobs
         self.edition = _edition.own()
 
-    def encode(self, value: Any, what: str = "result", binary: bool = False, durable: bool = False) -> bytes:
-        """Returns a value's JSON, and sends its new blobs to the node. binary and durable describe the function."""
-        plain, blobs = PLAIN.get(type(value)), None
+    def encode(self, value: Any, what: str = "result", binary: bool = False, durable: bool = False, blobs: Any = None) -> bytes:
+        """Returns a value's JSON, and sends its new blobs to the node. binary and durable describe the function.
+
+        blobs is a Draft, which creates the tags and later sends the blobs itself.
+        """
+        plain, encoder = PLAIN.get(type(value)), None
         try:
             if plain is not None:
                 text = plain(value)
             else:
                 writer = ResultWriter(self, what, binary, durable)
-                text, blobs = writer.write(value), writer.blobs
+                writer.blobs = blobs
+                text, encoder = writer.write(value), writer.blobs
         except RecursionError:
             raise BadResult("%s is nested too deeply for JSON, or contains itself" % what) from None
         except Unwritable as error:
@@ -73,14 +77,21 @@ class Results:
             data = json.dumps(value if type(value) is str else json.loads(text), separators=(",", ":")).encode()
         if len(data) > self.bound:
             raise BadResult("%s is too large: %d bytes of JSON (limit %d)" % (what, len(data), self.bound))
-        if blobs is not None and blobs.contents:
+        if encoder is not blobs and encoder is not None and encoder.contents:
             outputs = flow_runner.current_outputs()
             try:
                 if outputs is not None:  # a forked child sends no result
-                    data = blobs.resolve(data.decode(), outputs.store(blobs.contents, in_result=True)).encode()
+                    data = encoder.resolve(data.decode(), outputs.store(encoder.contents, in_result=True)).encode()
             except ValueError as error:
                 raise BadResult("%s cannot be sent: %s" % (what, error)) from None
         return data
+
+    def store(self, contents: list) -> list[str]:
+        """Sends the new blobs of a Draft to the node, and returns their URLs."""
+        outputs = flow_runner.current_outputs()
+        if outputs is None:
+            raise ValueError("the call has ended, or this is a child process")
+        return outputs.store(contents)
 
     def together(self, *texts: bytes) -> None:
         size = sum(map(len, texts))

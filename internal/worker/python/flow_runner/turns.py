@@ -8,7 +8,7 @@ from functools import partial
 
 from .attempts import arguments
 from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
-from .bundled._durable._transaction import loads
+from .bundled._durable._draft import loads
 from .bundled._durable._turn_loop import Stall
 from .cache import Cache
 from .failures import bounded
@@ -119,7 +119,7 @@ def program_of(attempt: Attempt) -> Program:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result)
+    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result)
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:

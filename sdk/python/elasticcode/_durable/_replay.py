@@ -20,8 +20,9 @@ from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from .._values._tags import STORED
 from . import _patches
+from ._draft import loads
 from ._scope import current
-from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, Transaction, check_result, dumps, loads
+from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, Transaction, check_result, dumps
 from ._turn_loop import Stall, TurnLoop, Uncancellable
 
 if TYPE_CHECKING:
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
     from contextlib import AbstractContextManager
     from types import FrameType
 
+    from ._draft import Store
     from ._transaction import Encode
     from ._turn_loop import Handle
 
@@ -56,6 +58,7 @@ class Program(NamedTuple):
     file: str
     load: Callable[[], tuple[list[Any], dict[str, Any], dict[str, Any] | None]]  # returns new copies of the arguments and the actor's state
     encode: Encode
+    store: Store
     muted: Callable[[], AbstractContextManager[object]]  # discards what is printed
     actor: type | None = None
     actor_id: str = ""
@@ -314,7 +317,7 @@ class Execution(Transaction):
             positional, named, state = program.load()
             self.routed = {name: {} for name in program.routes if name not in named}
             if program.actor is not None:
-                self._activation = Activation(self, program.encode)
+                self._activation = Activation(self, program.encode, program.store)
                 self._activation.load(state)
                 positional = [self._activation.instance, *positional]
             value = program.function(*positional, **named, **self.routed)

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import json
 
-from .._values import _edition, _tags
+from .._values import _edition
 from .._values._rejection import Rejected as Rejected
+from ._draft import MAX_STATE, Draft
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -17,35 +18,20 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
     from .._values._declarations import State
+    from .._values._originals import Originals
+    from ._draft import Store
 
-    Encode = Callable[[Any, str], bytes]  # returns a value's JSON, or raises an error that uses the given name
+    Encode = Callable[..., bytes]  # takes a value and its name for errors, and returns its JSON; see Draft for `blobs`
 
 # These limits are those of messages/durable.go.
-MAX_STATE = 256 << 10  # bytes of a state, a checkpoint or an item
 MAX_REQUESTS = 256  # of a turn or a plain method
 MAX_VALUE = 64 << 20  # bytes
 
 dumps = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
 
 
-def loads(text: str) -> Any:
-    """Decodes a state or a checkpoint."""
-    if _tags.PREFIX not in text:
-        return json.loads(text)
-    from .._values import _codec  # slow to import
-
-    return _codec.loads(text)
-
-
 def size_of(text: str) -> int:
     return len(text) if text.isascii() else len(text.encode())
-
-
-def bounded(data: bytes, what: str) -> bytes:
-    """Returns the JSON of a state, a checkpoint or an item, unless it is too large."""
-    if len(data) > MAX_STATE:
-        raise Rejected(f"{what} is too large: {len(data)} bytes of JSON (limit {MAX_STATE})")
-    return data
 
 
 def actor_name(cls: type) -> str | None:
@@ -146,14 +132,14 @@ class Transaction:
 class Activation:
     """An instance of an actor. Its private attributes last from call to call, and the public ones are reloaded."""
 
-    def __init__(self, transaction: Transaction, encode: Encode) -> None:
+    def __init__(self, transaction: Transaction, encode: Encode, store: Store) -> None:
         assert transaction.actor is not None
         transaction.constructing = True
         self.instance = transaction.actor()
         transaction.constructing = False
         if not hasattr(self.instance, "__dict__"):
             raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
-        self._encode, self._durable = encode, transaction.durable
+        self._encode, self._store, self._durable = encode, store, transaction.durable
         self._declared: State | None = None
         if _edition.own() == 2:
             from .._values._declarations import state_of  # slow to import
@@ -161,7 +147,10 @@ class Activation:
             self._declared = state_of(transaction.actor)
         defaults = self._checked()
         self._names = defaults.keys()
-        self._defaults = self.state = encode(defaults, "state")
+        draft = Draft(encode, defaults, "state")
+        self._defaults: Draft | None = draft  # dropped after the first load if they need stored blobs
+        self.state, self._has_blobs = draft.data, draft.has_stored_blobs()
+        self._originals: Originals | None = None
         self._has_initial = False  # the stored state lacks an attribute that the constructor has set
 
     def _public(self) -> dict[str, Any]:
@@ -174,38 +163,60 @@ class Activation:
             self._declared.check(state, self._durable)
         return state
 
-    def load(self, stored: dict[str, Any] | None, known: bool = False) -> None:
+    def can_load(self, stored: dict[str, Any] | None) -> bool:
+        """Reports whether this instance can load a state. Otherwise only a new one has the constructor's values."""
+        return self._defaults is not None or stored is not None and self._names <= stored.keys()
+
+    def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None) -> None:
         """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
 
         known means that self.state is already the JSON of the stored state, which saves encoding it again.
+        originals are the blobs of the stored state.
         """
         self._has_initial = not self._names <= (stored or {}).keys()
-        if stored is None:
-            stored = loads(self._defaults.decode())
-        elif self._has_initial:
-            stored, known = {**loads(self._defaults.decode()), **stored}, False
+        defaults = self._defaults
+        if stored is None or self._has_initial:
+            assert defaults is not None
+            stored, known = {**defaults.load(), **(stored or {})}, known and stored is None
+        if defaults is not None and defaults.has_stored_blobs():
+            self._defaults = None
         if self._declared is not None:
             stored = self._declared.read(stored, self._durable)
+        self._clear()
+        attributes = vars(self.instance)
+        for name, value in stored.items():
+            if name[:1] != "_":
+                attributes[name] = value
+        if not known or self._has_blobs:  # the node has replaced the URLs of new blobs
+            draft = Draft(self._encode, self._public(), "state", originals)
+            if draft.contents and originals is None:  # only Originals can detect a change of these
+                from .._values._originals import Originals  # slow to import
+
+                originals = Originals()
+                draft = Draft(self._encode, self._public(), "state", originals)
+            self.state = draft.data
+        self._originals = originals
+        if originals is not None:
+            originals.loading = False
+
+    def changed(self, initial: bool) -> bytes | None:
+        """Returns the new state and sends its new blobs, or returns None if it is the one that was loaded.
+
+        With initial, values from the constructor count as a change until they are stored, if they fit in a state.
+        """
+        draft = Draft(self._encode, self._checked(), "state", self._originals)
+        self._has_blobs = draft.has_stored_blobs()
+        unchanged = draft.data == self.state and not (initial and self._has_initial and len(draft.data) <= MAX_STATE)
+        self.state, state = draft.data, None if unchanged else draft.send(self._store)
+        if self._has_blobs:  # an idle instance must not use their memory
+            self._clear()
+        return state
+
+    def _clear(self) -> None:
         attributes = vars(self.instance)
         for name in [*attributes]:
             if name[:1] != "_":
                 del attributes[name]
-        for name, value in stored.items():
-            if name[:1] != "_":
-                attributes[name] = value
-        if not known:
-            self.state = self._encode(self._public(), "state")
-
-    def changed(self, initial: bool) -> bytes | None:
-        """Returns the new state, or None if it is the one that was loaded.
-
-        With initial, values from the constructor count as a change until they are stored, if they fit in a state.
-        """
-        state = self._encode(self._checked(), "state")
-        if state == self.state and not (initial and self._has_initial and len(state) <= MAX_STATE):
-            return None
-        self.state = bounded(state, "state")
-        return state
 
 
 def check_result(value: Any) -> None:

@@ -7,6 +7,7 @@ from collections import deque
 from typing import Any
 
 from .._transport import _client, _encoding
+from .._values import _tags
 from ._pending import Pending
 
 _ASYNC_WAIT = 1.0  # seconds; a thread cannot be cancelled, and asyncio.run waits for it
@@ -42,6 +43,8 @@ class Items:
                 self._keep(await asyncio.to_thread(self._fetch, _ASYNC_WAIT))
         if not self._ready:
             await self._result
+        elif _tags.STORED in self._ready[0]:  # a download must not block the event loop
+            return self._advance(await asyncio.to_thread(self._decode, self._ready[0]))
         return self._take(StopAsyncIteration)
 
     def _fetch(self, wait: float) -> dict[str, Any]:
@@ -54,6 +57,16 @@ class Items:
     def _take(self, end: type[Exception]) -> Any:
         if not self._ready:
             raise self._result.exception() or end
+        if _tags.STORED in self._ready[0]:  # after a failed download, the item is still the next one
+            return self._advance(self._decode(self._ready[0]))
         self.offset += 1
-        text, declared = self._ready.popleft(), self._result._declared
-        return _encoding.decode(text) if declared is None else declared.decode(text, self._result._group.network, "item")
+        return self._decode(self._ready.popleft())
+
+    def _advance(self, value: Any) -> Any:
+        self._ready.popleft()
+        self.offset += 1
+        return value
+
+    def _decode(self, text: str) -> Any:
+        declared, network = self._result._declared, self._result._group.network
+        return _encoding.decode(text, network) if declared is None else declared.decode(text, network, "item")

@@ -10,8 +10,11 @@ from collections.abc import AsyncIterator, Generator
 from typing import Any, Callable, TypeVar
 
 from .._durable import _scope
-from .._durable._transaction import Activation, Rejected, Transaction, bounded, check_result
-from .._transport import _encoding
+from .._durable._draft import Draft
+from .._durable._transaction import Activation, Rejected, Transaction, check_result
+from .._transport import _encoding, _uploads
+from .._values import _edition
+from .._values._originals import read_state
 from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry
 from ..tree import Tree
@@ -19,7 +22,7 @@ from . import _policies, _signature
 from ._failures import Stalled, failure_of
 from ._injection import Attempt, FaultyAttempt, Stopped
 from ._local_calls import Scheduler
-from ._payloads import Json, arguments_of, encode
+from ._payloads import Json, arguments_of, encode, store
 from ._records import Document, LocalCall
 from ._sockets import Saved, is_generator, is_readonly
 from ._threads import outside_loop
@@ -35,7 +38,7 @@ class _Appender:
         self._is_stored = True
 
     def checkpoint(self, value: Any) -> None:
-        self._checkpoint = bounded(encode(value, "checkpoint"), "checkpoint")
+        self._checkpoint = Draft(encode, value, "checkpoint").send(store)
         self._is_stored = False
         if not is_generator(self._call.function):
             self._store()
@@ -57,7 +60,7 @@ class _Appender:
 
     def _add(self, item: Any) -> None:
         _signature.types(self._call.function).check_item(item)
-        self._call.items.append(bounded(encode(item, "item"), "item").decode())
+        self._call.items.append(Draft(encode, item, "item").send(store).decode())
         self._store()
 
     def _store(self) -> None:
@@ -110,8 +113,10 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
 
     def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
         _scope.current.set(transaction)
-        activation = cached or Activation(transaction, encode)
-        activation.load(_encoding.decode(state) if state else None)
+        stored = json.loads(state) if state else None
+        originals = None if stored is None else read_state(method.cls, stored, _uploads.LocalStore(), _edition.own())
+        activation = cached if cached and cached.can_load(stored) else Activation(transaction, encode, store)
+        activation.load(stored, originals=originals)
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
             value = _signature.call(method.function, [activation.instance, *positional], named, method=True)

@@ -6,8 +6,9 @@ import json
 from collections.abc import Mapping
 from typing import Any, Callable
 
+from .._durable._draft import Draft
 from .._durable._transaction import Rejected
-from .._transport import _encoding
+from .._transport import _encoding, _uploads
 from .._values import _codec, _edition
 from ..errors import Refused
 from . import _check, _signature
@@ -20,12 +21,12 @@ class Refusal(str):
     """An answer in `events` that refuses the event. The string is the reason."""
 
 
-def encode(value: Any, what: str, function: Any = None) -> bytes:
+def encode(value: Any, what: str, function: Any = None, blobs: Draft | None = None) -> bytes:
     """Returns a value's JSON, or rejects it as a worker would."""
     edition = _edition.own()
     try:
         if what != "result":
-            text = _encoding.encode(value, "the " + what, edition=edition)
+            text = _encoding.encode(value, "the " + what, None if blobs is None else {_encoding.UPLOADS: blobs}, edition=edition)
         elif is_durable(function):
             text = _encoding.encode(value, "the result", {_encoding.UPLOADS: _codec.Encoder(_codec.IN_DURABLE)}, hasattr(function, "__binary__"), edition)
         else:
@@ -35,6 +36,11 @@ def encode(value: Any, what: str, function: Any = None) -> bytes:
     except Refused as refusal:
         raise Rejected(str(refusal).replace("the result", "the " + what, 1)) from None
     return text.encode()
+
+
+def store(contents: list[_codec.Content]) -> list[str]:
+    """Stores the new blobs of a Draft."""
+    return list(map(_uploads.LocalStore().add, contents))
 
 
 def request_for(socket: str, positional: list[Any], named: Mapping[str, Any]) -> Json:

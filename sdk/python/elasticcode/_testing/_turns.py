@@ -13,12 +13,11 @@ from typing import Any
 
 from .._durable._replay import VERSION, CheckedExecution, Ending, Program
 from .._durable._turn_loop import Stall
-from .._transport import _encoding
 from .._values import _codec
 from . import _injection, _signature
 from ._failures import Stalled, failure_of
 from ._local_calls import Scheduler
-from ._payloads import Json, encode
+from ._payloads import Json, encode, store
 from ._records import LocalCall
 from ._threads import outside_loop
 
@@ -30,7 +29,7 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
     def load() -> tuple[list[Any], Json, Json | None]:
         *positional, named = _codec.loads(args)
         positional, named = _signature.read_arguments(function, [None] * method + positional, named, method=method, durable=True)
-        return positional[method:], named, _encoding.decode(state) if state else None
+        return positional[method:], named, _codec.loads(state) if state else None
 
     file = inspect.unwrap(function).__code__.co_filename
     actor, actor_id = (call.function.cls, call.key[1]) if call.key else (None, "")
@@ -38,7 +37,8 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
         function,
         file,
         load,
-        lambda value, what: encode(value, what, function),
+        lambda value, what, blobs=None: encode(value, what, function, blobs),
+        store,
         _muted,
         actor,
         actor_id,

@@ -59,7 +59,7 @@ class Uploads(_codec.Encoder):
         contents, self.contents, self._stored = self.contents, [], {}
         try:
             if isinstance(network or _client._network, _client.Here):
-                self.urls = list(map(_LocalStore().add, contents))
+                self.urls = list(map(LocalStore().add, contents))
             elif network is not None:
                 self.urls, self._network = _transfer.store(network, contents, target), network
             else:
@@ -110,13 +110,13 @@ def add_artifact(name: str, value: Any, local: dict[str, Any] | None) -> None:
 def source(network: _client.Network | None) -> Source:
     """Returns the Source for the blobs in a network's responses."""
     network = network or _client._network
-    return _LocalStore() if isinstance(network, _client.Here) else _transfer.Remote(network)
+    return LocalStore() if isinstance(network, _client.Here) else _transfer.Remote(network)
 
 
 _local_directory = functools.lru_cache(maxsize=1)(temporary_directory)
 
 
-class _LocalStore(Source):
+class LocalStore(Source):
     """The blobs of testing.local. They stay readable until the process exits."""
 
     def add(self, content: _codec.Content) -> str:

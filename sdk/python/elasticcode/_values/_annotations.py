@@ -174,7 +174,7 @@ class Scope:
             for base in vars(each).get("__orig_bases__", ()):
                 if isinstance(origin := typing.get_origin(base), type) and origin is not typing.Generic:
                     scopes.setdefault(origin, self.of(origin, [scope.compile(argument) for argument in typing.get_args(base)]))
-        return {name: (scopes[each], hint) for each in reversed(cls.__mro__) for name, hint in _annotations_of(each).items()}
+        return {name: (scopes[each], hint) for each in reversed(cls.__mro__) for name, hint in annotations_of(each).items()}
 
 
 def special_name(hint: Any) -> str:
@@ -183,7 +183,7 @@ def special_name(hint: Any) -> str:
     return str(getattr(hint, "_name", None) or isinstance(hint, type) and hint.__name__ or "") if is_special else ""
 
 
-def _annotations_of(cls: type) -> dict[str, Any]:
+def annotations_of(cls: type) -> dict[str, Any]:
     if sys.version_info >= (3, 14):
         import annotationlib
 

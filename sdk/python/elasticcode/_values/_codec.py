@@ -23,7 +23,7 @@ MAX_INLINE_TOTAL = 128 << 10  # bytes of the inline blobs in one value
 MAX_ARTIFACTS = 100
 
 # Reasons why a value cannot contain a stored blob.
-ONLY_INLINE = "files and large binary values are allowed only in the arguments and results of calls"
+ONLY_INLINE = "files and large binary values are allowed only in arguments, results, state, checkpoints and items"
 IN_DURABLE = "a durable function cannot create a stored blob (a file or large binary value); create it in a task that the function calls"
 
 _HANDLE_KEYS = {BLOB, "type", "size", "name"}
@@ -76,6 +76,8 @@ class Content:
 class Encoder:
     """Creates the tags of one value. New stored blobs have placeholder URLs until resolve() replaces them."""
 
+    max_inline = MAX_INLINE_TOTAL
+
     def __init__(self, restriction: str = "") -> None:
         """restriction is the reason why the value cannot have new stored blobs, if there is one."""
         self.contents: list[Content] = []
@@ -97,7 +99,7 @@ class Encoder:
             raise ValueError(f"cannot read {error.filename}: {error.strerror}{hint}") from None
         media_type, buffers = _formats.serialize(value)
         content = Content(buffers)
-        if inline and content.size <= MAX_INLINE and (self._restriction or self._inline + content.size <= MAX_INLINE_TOTAL):
+        if inline and content.size <= MAX_INLINE and (self._restriction or self._inline + content.size <= self.max_inline):
             self._inline += content.size
             return {BLOB: f"data:{media_type};base64,{b2a_base64(b''.join(buffers), newline=False).decode()}", "type": media_type, "size": content.size}
         if inline and self._restriction:
@@ -160,18 +162,18 @@ def revive_tag(tag: dict[str, Any], source: Source, form: str) -> Any:
     """Returns the value that a tag represents, and any other object unchanged."""
     if len(tag) == 1 and tag.get(FLOAT) in ("NaN", "Infinity", "-Infinity"):
         return float(tag[FLOAT])
-    if len(tag) == 1 and type(files := tag.get(DIRECTORY)) is dict and all(_is_stored(each) or _is_inline(each) for each in files.values()):
-        return received_directory({name: received(File, each, source if _is_stored(each) else Inline()) for name, each in files.items()})
+    if len(tag) == 1 and type(files := tag.get(DIRECTORY)) is dict and all(is_stored(each) or _is_inline(each) for each in files.values()):
+        return received_directory({name: received(File, each, source if is_stored(each) else Inline()) for name, each in files.items()})
     if _is_inline(tag):
         source, form = Inline(), "" if form == "lazy" else form
-    elif not _is_stored(tag):
+    elif not is_stored(tag):
         return tag
     is_file = form == "File" or tag.get("name") or tag["type"] not in _formats.DECODERS
     blob = received(File if is_file else Blob, tag, source)
     return blob.read_bytes() if form == "bytes" else blob if form or is_file or not source.is_available(tag) else blob.load()
 
 
-def _is_stored(tag: Any) -> bool:
+def is_stored(tag: Any) -> bool:
     if type(tag) is not dict or not tag.keys() <= _HANDLE_KEYS or not re.fullmatch(r"/flow\.v1\.Blobs/[0-9A-Za-z-]+/[0-9A-Fa-f]{64}", str(tag.get(BLOB))):
         return False
     return type(tag.get("type")) is str and type(tag.get("size")) is int and type(tag.get("name", "")) is str

@@ -12,6 +12,12 @@ if TYPE_CHECKING:
 _CONTAINERS = {"class", "None", "NoneType", "Optional", "Union", "list", "List", "Sequence"}  # words of an annotation
 
 
+def form_of(annotation: Any) -> str:
+    """Returns Blob, File or bytes if an annotation requires that type, and otherwise an empty string."""
+    words = {word.rpartition(".")[2] for word in re.findall(r"[\w.]+", str(annotation))} - _CONTAINERS
+    return words.pop() if words in ({"Blob"}, {"File"}, {"bytes"}) else ""
+
+
 class Forms:
     """The types in which a function's parameters receive blobs, according to their annotations."""
 
@@ -23,8 +29,7 @@ class Forms:
         except (TypeError, ValueError):
             return
         for position, parameter in enumerate(parameters):
-            words = {word.rpartition(".")[2] for word in re.findall(r"[\w.]+", str(parameter.annotation))} - _CONTAINERS
-            form = words.pop() if words in ({"Blob"}, {"File"}, {"bytes"}) else ""
+            form = form_of(parameter.annotation)
             if parameter.kind is parameter.VAR_POSITIONAL:
                 self._other_positional = form
             elif parameter.kind is parameter.VAR_KEYWORD:
