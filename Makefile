@@ -11,7 +11,7 @@ COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm pytest-env python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
+.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm kubernetes pytest-env python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -64,8 +64,8 @@ test-root: build packages ## as root, run the tests that `make test` skips for a
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e $(NEED_ROOT)
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e -run '$(NEED_ROOT_E2E)' ./sim/chaos
 
-check: ## run the linters, the race detector, the simulator and the comparison with Celery on Redis (slow)
-	@$(MAKE) --no-print-directory stages STAGES='lint race sim celery-redis django'
+check: ## run the linters, the race detector, the simulator, and the tests against Redis, Django and Kubernetes (slow)
+	@$(MAKE) --no-print-directory stages STAGES='lint race sim celery-redis django kubernetes'
 
 # All stages run even if one fails, so that one run reports every failure.
 stages: build
@@ -117,6 +117,14 @@ helm: ## install Helm from conda-forge into bin/helm; without it, the chart's te
 	@command -v helm >/dev/null || test -x bin/helm/bin/helm || \
 	  { command -v micromamba >/dev/null && micromamba create -q -y -p $(CURDIR)/bin/helm -c conda-forge kubernetes-helm >/dev/null; } || \
 	  echo 'helm: cannot install Helm (it needs micromamba); the test of the chart is SKIPPED'
+
+bin/kubernetes/ready:
+	micromamba create -q -y -p $(CURDIR)/$(@D) -c conda-forge kubernetes-server=1.34 kubernetes-helm=4 etcd >/dev/null || \
+	  { echo 'cannot install Kubernetes and Helm from conda-forge: this needs micromamba'; exit 1; }
+	@touch $@
+
+kubernetes: bin/kubernetes/ready ## test the Helm chart on a Kubernetes control plane on loopback (installs it with micromamba)
+	$(TEST) -count=1 -timeout 15m -tags kubernetes ./sim/kubernetes
 
 # These tests mostly wait for nodes, so they run as two concurrent halves.
 e2e: build packages helm celery-env sdk/typescript/node_modules ## run the end-to-end tests on real processes

@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/base64"
@@ -35,10 +36,14 @@ type kubeObject struct {
 	Metadata struct{ Name string }
 	Data     map[string]string
 	Spec     struct {
-		Replicas int
-		Template struct{ Spec podSpec }
-		Triggers []struct{ Metadata map[string]string }
-		Secrets  []struct{ Name, Key string } `yaml:"secretTargetRef"`
+		Replicas  int
+		Template  struct{ Spec podSpec }
+		Triggers  []struct{ Metadata map[string]string }
+		Endpoints []struct {
+			Scheme        string
+			Authorization struct{ Credentials struct{ Name, Key string } }
+		}
+		Secrets []struct{ Name, Key string } `yaml:"secretTargetRef"`
 	}
 }
 
@@ -163,10 +168,13 @@ func (r *helmRelease) command(ctx context.Context, pod string, spec podSpec) *ex
 	local := strings.NewReplacer(append(r.names, "/etc/flow", root+"/etc/flow")...)
 	args, env := []string{filepath.Join(r.dir, "flow-node")}, []string{"FLOW_DATA=" + root + "/var/lib/flow", fmt.Sprint("FLOW_PORT=", r.port(pod))}
 	if container.Command != nil {
-		args, env = nil, nil
+		args = nil
 		for _, arg := range container.Command {
 			args = append(args, local.Replace(arg))
 		}
+	}
+	if pod == "setup" { // it is not a node
+		env = nil
 	}
 	for _, v := range container.Env {
 		env = append(env, v.Name+"="+local.Replace(v.Value)+map[string]string{"metadata.name": pod, "status.podIP": loopback}[v.From.Field.Path])
@@ -238,18 +246,42 @@ func (r *helmRelease) poll(trigger map[string]string, server string) (value floa
 	return *values[trigger["valueLocation"]], nil
 }
 
+// scrape requests a pod's metrics as Prometheus does for one endpoint of the ServiceMonitor.
+func (r *helmRelease) scrape(index int, pod string) {
+	r.t.Helper()
+	endpoint := r.all("ServiceMonitor")[0].Spec.Endpoints[index]
+	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, fmt.Sprintf("%s://%s:%d/metrics", cmp.Or(endpoint.Scheme, "http"), loopback, r.port(pod)), nil)
+	r.must(err)
+	if ref := endpoint.Authorization.Credentials; ref.Name != "" {
+		request.Header.Set("Authorization", "Bearer "+r.secret(ref.Name)[ref.Key])
+	}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	defer transport.CloseIdleConnections()
+	r.until("the metrics of "+pod, func() (string, bool) {
+		response, err := transport.RoundTrip(request)
+		if err != nil {
+			return err.Error(), false
+		}
+		defer response.Body.Close()
+		body, _ := io.ReadAll(response.Body)
+		return string(body), strings.Contains(string(body), "\nflow_ready 1\n")
+	})
+}
+
 func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 	runHelm(t, "lint", "--strict", chartDir)
-	r := render(t, "servers.zones={a,b,c},pools.train.maxReplicas=5,pools.train.resources.fpga=2,pools.train.stopGraceSeconds=100")
-	servers := r.all("StatefulSet")
-	api := fmt.Sprint(loopback, ":", r.port(servers[0].Metadata.Name+"-0"))
+	r := render(t, "servers.zones={a,b,c},servers.layout=single,serviceMonitor.enabled=true,pools.train.maxReplicas=5,pools.train.resources.fpga=2,pools.train.stopGraceSeconds=100")
+	servers := map[string]string{"flow-server-0": "zone-a", "flow-server-1": "zone-b", "flow-server-2": "zone-c"}
+	api := fmt.Sprint(loopback, ":", r.port("flow-server-0"))
 	r.names = []string{"flow-api:7460", api}
-	for _, set := range servers {
-		pod := set.Metadata.Name + "-0"
+	for pod := range servers {
 		r.names = append(r.names, pod+".flow-servers:7462", fmt.Sprint(loopback, ":", r.port(pod)+2))
 	}
-	for _, set := range servers {
-		r.start(set.Metadata.Name+"-0", set.Spec.Template.Spec)
+	for pod, zone := range servers {
+		// The init container writes this file. It is tested in sim/kubernetes.
+		file := filepath.Join(r.dir, pod, "etc/flow-zone/zone")
+		r.must(errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(zone+"\n"), 0o600)))
+		r.start(pod, r.all("StatefulSet")[0].Spec.Template.Spec)
 	}
 	for range 2 { // an upgrade runs the Job again
 		r.until("the setup Job to succeed", func() (string, bool) { out, err := r.run(""); return out, err == nil })
@@ -276,6 +308,13 @@ func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 		return out
 	}
 	demandIs("cpu 0/2;fpga 0/2;memory 0/4294967296;")
+	for pod, zone := range servers {
+		r.until(pod+" to have its zone", func() (string, bool) {
+			out := asAdmin("flowcli -o json node show " + pod)
+			return out, strings.Contains(out, zone)
+		})
+	}
+	r.scrape(0, "flow-server-1")
 
 	repository, err := MakeRepository(t.Context(), "../../examples/processors", filepath.Join(t.TempDir(), "repository"))
 	r.must(err)
@@ -289,4 +328,12 @@ func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 	if out := asAdmin(`flowcli run pyfi.processors.sample.do_something '"Helm"'`); !strings.Contains(out, "Helm") {
 		t.Errorf("the call printed %s", out)
 	}
+	r.scrape(1, "flow-pool-train-1")
+	r.until("the scale-in script to find the pod idle", func() (string, bool) {
+		script := fmt.Sprintf("import scale_in; print(scale_in.is_busy(%q, %d))", loopback, r.port("flow-pool-train-1"))
+		cmd := exec.CommandContext(t.Context(), "python3", "-Bc", script)
+		cmd.Dir = chartDir + "/files"
+		out, _ := cmd.CombinedOutput() // the output includes any error
+		return string(out), string(out) == "False\n"
+	})
 }

@@ -1,4 +1,4 @@
-# See docs/operations/autoscaling.md.
+# See docs/operations/kubernetes.md. A new value also needs an entry in values.schema.json.
 
 # Build the image from deploy/Containerfile, and push it to your registry.
 image:
@@ -14,9 +14,13 @@ clusterDomain: cluster.local
 servers:
   # The number of servers if no zones are listed.
   replicas: 3
-  # Values of the node label topology.kubernetes.io/zone. Each zone gets its own StatefulSet.
+  # Values of the node label topology.kubernetes.io/zone. Set them when you install the chart.
   zones: []
   replicasPerZone: 1
+  # With zones, "single" runs all servers in one StatefulSet, and "perZone" runs one StatefulSet in
+  # each zone. By default, an existing release keeps its layout, and a new release gets "single".
+  # Without access to the cluster, as in `helm template`, the default is "perZone".
+  layout: ""
   # The number of partitions when the network is created.
   partitions: 2
   storage: 20Gi
@@ -26,6 +30,21 @@ servers:
   nodeSelector: {}
   tolerations: []
   env: []
+  podAnnotations: {}
+  podLabels: {}
+  # Further volumes of the pod, and their mounts in the node's container.
+  extraVolumes: []
+  extraVolumeMounts: []
+  serviceAccount:
+    # Create the account. Without this, `name` must be that of an existing account.
+    create: false
+    name: ""
+    # Annotations of a created account, such as eks.amazonaws.com/role-arn.
+    annotations: {}
+
+# The Service through which clients reach the API.
+service:
+  annotations: {}
 
 # Each pool is a Deployment of worker nodes, and a scheduler with the same name. A pool can override
 # any key of poolDefaults.
@@ -45,11 +64,24 @@ poolDefaults:
   # If maxReplicas is above 0, KEDA scales the pool within this range.
   minReplicas: 0
   maxReplicas: 0
-  # How long a pod that is being removed waits for its running calls.
+  # How long a pod that is being removed waits for its running calls. The limit is 3600.
   stopGraceSeconds: 25
   nodeSelector: {}
   tolerations: []
   env: []
+  # The type of the pods' seccomp profile. "Unconfined" allows the user namespaces with which a node
+  # hides its files from functions. The default is "RuntimeDefault", except for an existing pool
+  # that has no profile.
+  seccompProfile: ""
+  # These work as they do for the servers.
+  podAnnotations: {}
+  podLabels: {}
+  extraVolumes: []
+  extraVolumeMounts: []
+  serviceAccount:
+    create: false
+    name: ""
+    annotations: {}
 
 keda:
   pollingInterval: 5
@@ -57,6 +89,19 @@ keda:
   # The network signs its own certificates. To verify them, add the network's authority.pem to the
   # certificates that KEDA trusts, and set this to false.
   unsafeSsl: true
+  # Run a pod that marks the busy pods of scaled pools, so that Kubernetes removes idle pods first.
+  # That pod needs the permission to list and patch the pods of the namespace.
+  removeIdleFirst: true
+
+# A ServiceMonitor for the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # The labels by which your Prometheus selects ServiceMonitors.
+  labels: {}
+  interval: 15s
+  # How Prometheus verifies the servers, in the Operator's format.
+  tlsConfig:
+    insecureSkipVerify: true
 
 secrets:
   # Generate the network secret and the tokens. Set this to false if your tool renders the chart

@@ -1,3 +1,8 @@
+{{/*
+"helm upgrade --reuse-values" passes the defaults of the installed chart instead of values.yaml.
+The templates must therefore work without any value that version 0.1.0 did not have.
+*/}}
+
 {{- define "flow.labels" -}}
 app.kubernetes.io/name: flow
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
@@ -5,16 +10,6 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{- define "flow.apiHost" -}}
 {{ .Release.Name }}-api.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
-{{- end }}
-
-{{/* The StatefulSets of the servers, as YAML with the key "sets". */}}
-{{- define "flow.serverSets" -}}
-sets:
-{{- range .Values.servers.zones }}
-  - {name: "{{ $.Release.Name }}-server-{{ . }}", zone: {{ quote . }}, replicas: {{ int $.Values.servers.replicasPerZone }}}
-{{- else }}
-  - {name: "{{ .Release.Name }}-server", zone: "", replicas: {{ int .Values.servers.replicas }}}
-{{- end }}
 {{- end }}
 
 {{/* The comma-separated gossip addresses of all servers. */}}
@@ -37,13 +32,7 @@ sets:
 {{- end }}
 {{- $pool := deepCopy $.Values.poolDefaults }}
 {{- range $key, $value := $given }}
-{{- if not (hasKey $pool $key) }}
-{{- fail (printf "pools.%s.%s is not a setting of pools; see poolDefaults in values.yaml" $name $key) }}
-{{- end }}
 {{- $_ := set $pool $key $value }}
-{{- end }}
-{{- if or (lt (int $pool.cpus) 1) (ne (float64 $pool.cpus) (float64 (int $pool.cpus))) }}
-{{- fail (printf "pools.%s.cpus must be a whole number of at least 1" $name) }}
 {{- end }}
 {{- $_ := set $pools $name $pool }}
 {{- end }}
@@ -59,11 +48,53 @@ sets:
 {{- $scaled }}
 {{- end }}
 
+{{/* The space-separated service users that read metrics. Each has a token in the Secret RELEASE-USER. */}}
+{{- define "flow.readers" -}}
+{{- if include "flow.scaled" . }}keda {{ end }}
+{{- if (.Values.serviceMonitor).enabled }}prometheus{{ end }}
+{{- end }}
+
+{{/* The settings of every pod. The arguments are root and seccomp, the profile's type or "". */}}
 {{- define "flow.pod" -}}
 enableServiceLinks: false # the variables of the services would be read as node settings
 automountServiceAccountToken: false
-securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  {{- with .seccomp }}
+  seccompProfile: {type: {{ . }}}
+  {{- end }}
+imagePullSecrets: {{ toJson .root.Values.image.pullSecrets }}
+{{- end }}
+
+{{/* The settings of the pods that run the chart's scripts. */}}
+{{- define "flow.helperPod" -}}
+{{ include "flow.pod" (dict "root" . "seccomp" "RuntimeDefault") }}
+nodeSelector: {{ toJson .Values.servers.nodeSelector }}
+tolerations: {{ toJson .Values.servers.tolerations }}
+{{- end }}
+
+{{/* The labels and annotations that the values add to a pod. It continues a block of labels. */}}
+{{- define "flow.podMetadata" -}}
+{{- range $key, $value := .podLabels }}
+  {{- if has $key (list "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" "flow/set" "flow/pool") }}
+  {{- fail (printf "podLabels cannot set %s, because the chart selects pods by that label" $key) }}
+  {{- end }}
+  {{ quote $key }}: {{ quote $value }}
+{{- end }}
+{{- with .podAnnotations }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The entries of a list, each on a new line. */}}
+{{- define "flow.items" -}}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{- define "flow.container" -}}

@@ -1,9 +1,16 @@
 {{- range $name, $pool := include "flow.pools" . | fromYaml }}
+{{- $fullName := printf "%s-pool-%s" $.Release.Name $name }}
+{{- $account := dict "root" $ "name" $fullName "given" $pool.serviceAccount "key" (printf "pools.%s" $name) }}
+{{- /* A profile would take user namespaces, and so the isolation of functions, from an existing pool. */}}
+{{- $live := (lookup "apps/v1" "Deployment" $.Release.Namespace $fullName).spec }}
+{{- $keepsNoProfile := and $live (not (dig "template" "spec" "securityContext" "seccompProfile" "" ($live | default dict))) }}
+{{- $seccomp := $pool.seccompProfile | default (ternary "" "RuntimeDefault" (not (empty $keepsNoProfile))) }}
+{{- include "flow.account" $account }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $.Release.Name }}-pool-{{ $name }}
+  name: {{ $fullName }}
   labels: {{- include "flow.labels" $ | nindent 4 }}
 spec:
   {{- if not (int $pool.maxReplicas) }}
@@ -17,8 +24,12 @@ spec:
       labels: {{- include "flow.labels" $ | nindent 8 }}
         app.kubernetes.io/component: worker
         flow/pool: {{ quote $name }}
+      {{- include "flow.podMetadata" $pool | indent 6 }}
     spec:
-      {{- include "flow.pod" $ | nindent 6 }}
+      {{- include "flow.pod" (dict "root" $ "seccomp" $seccomp) | nindent 6 }}
+      {{- with include "flow.accountName" $account }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ add $pool.stopGraceSeconds 15 }}
       nodeSelector: {{ toJson $pool.nodeSelector }}
       tolerations: {{ toJson $pool.tolerations }}
@@ -40,17 +51,17 @@ spec:
             {{- with $offered }}
             - {name: FLOW_RESOURCE, value: {{ join "," . | quote }}}
             {{- end }}
-            {{- range $pool.env }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "flow.items" $pool.env | indent 12 }}
           resources:
             requests: {cpu: {{ int $pool.cpus | quote }}, memory: {{ int $pool.memoryMiB }}Mi}
             limits: {{ toJson $pool.limits }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/flow}
             - {name: token, mountPath: /etc/flow, readOnly: true}
+            {{- include "flow.items" $pool.extraVolumeMounts | indent 12 }}
       volumes:
         - {name: data, emptyDir: {}}
         - name: token
           secret: {secretName: {{ $.Release.Name }}-join-{{ $name }}, defaultMode: 0440}
+        {{- include "flow.items" $pool.extraVolumes | indent 8 }}
 {{- end }}

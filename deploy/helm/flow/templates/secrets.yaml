@@ -3,7 +3,7 @@
 {{- range $name, $_ := .Values.pools }}
 {{- include "flow.secret" (dict "root" $ "name" (printf "%s-join-%s" $.Release.Name $name) "key" "token" "value" (printf "flowjoin_%s" (randBytes 32 | sha256sum))) }}
 {{- end }}
-{{- if include "flow.scaled" . }}
-{{- include "flow.secret" (dict "root" . "name" (printf "%s-keda" .Release.Name) "key" "token" "value" (printf "flow_%s_%s" (randAlphaNum 12 | lower) (randAlphaNum 43))) }}
+{{- range include "flow.readers" . | splitList " " | compact }}
+{{- include "flow.secret" (dict "root" $ "name" (printf "%s-%s" $.Release.Name .) "key" "token" "value" (printf "flow_%s_%s" (randAlphaNum 12 | lower) (randAlphaNum 43))) }}
 {{- end }}
 {{- end }}

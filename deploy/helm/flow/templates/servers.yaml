@@ -8,67 +8,40 @@ spec:
   selector:
     matchLabels: {{- include "flow.labels" . | nindent 6 }}
       app.kubernetes.io/component: server
-{{- $hosts := concat (list (printf "%s-api" .Release.Name) (include "flow.apiHost" .)) .Values.hosts }}
-{{- range (include "flow.serverSets" . | fromYaml).sets }}
+{{- $servers := include "flow.serverSets" . | fromYaml }}
+{{- $account := include "flow.serverAccount" . | fromYaml | merge (dict "root" .) }}
+{{- include "flow.account" $account }}
+{{- if $servers.spread }}
+{{- include "flow.role" (dict "root" . "name" (printf "%s-zone" .Release.Name) "account" (include "flow.accountName" $account) "rules" (list
+  (dict "apiGroups" (list "discovery.k8s.io") "resources" (list "endpointslices") "verbs" (list "list")))) }}
+{{- end }}
+{{- range $servers.sets }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .name }}
   labels: {{- include "flow.labels" $ | nindent 4 }}
+  {{- if $servers.spread }}
+  annotations: {flow/zones: {{ join "," $servers.spread | quote }}}
+  {{- else if .zone }}
+  annotations: {flow/rollout: {{ include "flow.rolloutID" $ | quote }}}
+  {{- end }}
 spec:
   serviceName: {{ $.Release.Name }}-servers
   replicas: {{ .replicas }}
   # Start all pods together, because one alone never becomes ready.
   podManagementPolicy: Parallel
+  {{- if .zone }}
+  # Kubernetes would update all zones concurrently. The partition excludes every pod, and the
+  # rollout Job updates them instead. Server-side apply cannot switch an existing set to OnDelete.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: {{ .replicas }}}}
+  {{- end }}
   selector:
     matchLabels: {{- include "flow.labels" $ | nindent 6 }}
       app.kubernetes.io/component: server
       flow/set: {{ .name }}
-  template:
-    metadata:
-      labels: {{- include "flow.labels" $ | nindent 8 }}
-        app.kubernetes.io/component: server
-        flow/set: {{ .name }}
-    spec:
-      {{- include "flow.pod" $ | nindent 6 }}
-      terminationGracePeriodSeconds: 90
-      {{- $selector := deepCopy $.Values.servers.nodeSelector }}
-      {{- with .zone }}{{ $_ := set $selector "topology.kubernetes.io/zone" . }}{{ end }}
-      nodeSelector: {{ toJson $selector }}
-      tolerations: {{ toJson $.Values.servers.tolerations }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "flow.labels" $ | nindent 14 }}
-              app.kubernetes.io/component: server
-      containers:
-        - name: node
-          {{- include "flow.container" $ | nindent 10 }}
-          {{- include "flow.ports" "HTTPS" | nindent 10 }}
-          env:
-            {{- include "flow.nodeEnv" $ | nindent 12 }}
-            - {name: FLOW_ROLE, value: server}
-            - {name: FLOW_EXPECT, value: {{ include "flow.join" $ | splitList "," | len | quote }}}
-            - {name: FLOW_PARTITIONS, value: {{ int $.Values.servers.partitions | quote }}}
-            - {name: FLOW_ACCESS, value: closed}
-            - {name: FLOW_NETWORK_SECRET, value: /etc/flow/network-secret}
-            - {name: FLOW_HOST, value: {{ join "," $hosts | quote }}}
-            {{- with .zone }}
-            - {name: FLOW_ZONE, value: {{ quote . }}}
-            {{- end }}
-            {{- range $.Values.servers.env }}
-            - {{ toJson . }}
-            {{- end }}
-          resources: {{ toJson $.Values.servers.resources }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/flow}
-            - {name: network, mountPath: /etc/flow, readOnly: true}
-      volumes:
-        - name: network
-          secret: {secretName: {{ $.Release.Name }}-network, defaultMode: 0440}
+  template: {{- include "flow.serverPod" (dict "root" $ "set" .) | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -78,5 +51,5 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ $.Values.servers.storage }}}
+          requests: {storage: {{ quote $.Values.servers.storage }}}
 {{- end }}

@@ -5,12 +5,14 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-servers
   labels: {{- include "flow.labels" . | nindent 4 }}
+    app.kubernetes.io/component: server
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "flow.labels" . | nindent 4 }}
     app.kubernetes.io/component: server
   ports:
+    - {name: api, port: 7460}
     - {name: peers, port: 7461}
     - {name: gossip, port: 7462}
 ---
@@ -20,6 +22,9 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-api
   labels: {{- include "flow.labels" . | nindent 4 }}
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   selector: {{- include "flow.labels" . | nindent 4 }}
     app.kubernetes.io/component: server

@@ -1,12 +1,11 @@
 {{- define "flow.setup" -}}
+{{- $readers := include "flow.readers" . | splitList " " | compact -}}
 metadata:
   labels: {{- include "flow.labels" . | nindent 4 }}
     app.kubernetes.io/component: setup
 spec:
-  {{- include "flow.pod" . | nindent 2 }}
+  {{- include "flow.helperPod" . | nindent 2 }}
   restartPolicy: OnFailure
-  nodeSelector: {{ toJson .Values.servers.nodeSelector }}
-  tolerations: {{ toJson .Values.servers.tolerations }}
   containers:
     - name: setup
       {{- include "flow.container" . | nindent 6 }}
@@ -26,10 +25,10 @@ spec:
             name="$pool-$(sha256sum </etc/flow/join/"$pool"/token | cut -c1-8)"
             exists join-token "$name" || flowcli add join-token "$name" --scheduler "$pool" --from-file /etc/flow/join/"$pool"/token
           done
-          {{- if include "flow.scaled" . }}
-          exists user keda || flowcli add user keda --service
-          flowcli add privilege -u keda -n READ_NODE
-          exists token "$(cut -d_ -f2 /etc/flow/keda/token)" || flowcli token add -u keda --for-ever --from-file /etc/flow/keda/token >/dev/null
+          {{- range $readers }}
+          exists user {{ . }} || flowcli add user {{ . }} --service
+          flowcli add privilege -u {{ . }} -n READ_NODE
+          exists token "$(cut -d_ -f2 /etc/flow/{{ . }}/token)" || flowcli token add -u {{ . }} --for-ever --from-file /etc/flow/{{ . }}/token >/dev/null
           {{- end }}
           flowcli logout
       volumeMounts:
@@ -37,16 +36,16 @@ spec:
         {{- range $name, $_ := .Values.pools }}
         - {name: join-{{ $name }}, mountPath: /etc/flow/join/{{ $name }}, readOnly: true}
         {{- end }}
-        {{- if include "flow.scaled" . }}
-        - {name: keda, mountPath: /etc/flow/keda, readOnly: true}
+        {{- range $readers }}
+        - {name: {{ . }}, mountPath: /etc/flow/{{ . }}, readOnly: true}
         {{- end }}
   volumes:
     - {name: network, secret: {secretName: {{ .Release.Name }}-network, defaultMode: 0440}}
     {{- range $name, $_ := .Values.pools }}
     - {name: join-{{ $name }}, secret: {secretName: {{ $.Release.Name }}-join-{{ $name }}, defaultMode: 0440}}
     {{- end }}
-    {{- if include "flow.scaled" . }}
-    - {name: keda, secret: {secretName: {{ .Release.Name }}-keda, defaultMode: 0440}}
+    {{- range $readers }}
+    - {name: {{ . }}, secret: {secretName: {{ $.Release.Name }}-{{ . }}, defaultMode: 0440}}
     {{- end }}
 {{- end -}}
 # Adds the schedulers and registers the tokens. This is not a hook, because "helm install --wait" runs

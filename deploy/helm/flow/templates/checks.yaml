@@ -1,0 +1,71 @@
+{{/* This file renders nothing. It rejects values that would fail halfway, or abandon the servers' data. */}}
+
+{{/* The number of bytes in a Kubernetes quantity, which the cluster may have rewritten in other units. */}}
+{{- define "flow.bytes" -}}
+{{- $number := regexFind "^[0-9.]+(e\\+?[0-9]+)?" (toString .) }}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- mulf $number (get $units (trimPrefix $number (toString .))) | printf "%.0f" }}
+{{- end }}
+
+{{/* Rejects a name that is too long. The arguments are the kind of object, the name and the limit. */}}
+{{- define "flow.checkLength" -}}
+{{- if gt (len (index . 1)) (index . 2) }}
+{{- fail (printf "the name of the %s %s is too long: %d characters (limit %d); use a shorter name for the release or the pool" (index . 0) (index . 1) (len (index . 1)) (index . 2)) }}
+{{- end }}
+{{- end }}
+
+{{- $guide := "see docs/operations/kubernetes.md" }}
+{{- $values := .Values.servers }}
+{{- $servers := include "flow.serverSets" . | fromYaml }}
+{{- $installed := include "flow.installed" . | fromYaml }}
+{{- $wanted := list }}
+
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
+  {{- fail (printf "invalid release name %q: the names of Services must start with a letter, and cannot contain dots" .Release.Name) }}
+{{- end }}
+{{- range $servers.sets }}
+  {{- $wanted = append $wanted .name }}
+  {{- /* A pod's label controller-revision-hash adds 11 characters to this name, and can have 63. */}}
+  {{- include "flow.checkLength" (list "StatefulSet" .name 52) }}
+  {{- if not (regexMatch "^[a-z0-9-]*[a-z0-9]$" .name) }}
+    {{- fail (printf "zone %q cannot be part of a StatefulSet's name; use servers.layout=single" .zone) }}
+  {{- end }}
+{{- end }}
+{{- range $name, $pool := include "flow.pools" . | fromYaml }}
+  {{- include "flow.checkLength" (list "volume" (printf "join-%s" $name) 63) }}
+  {{- if int $pool.maxReplicas }}
+    {{- /* KEDA adds the prefix keda-hpa- to this name. */}}
+    {{- include "flow.checkLength" (list "ScaledObject" (printf "%s-pool-%s" $.Release.Name $name) 54) }}
+    {{- if gt (int $pool.minReplicas) (int $pool.maxReplicas) }}
+      {{- fail (printf "pools.%s.minReplicas is %d, which is above maxReplicas (%d)" $name (int $pool.minReplicas) (int $pool.maxReplicas)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- $dropped := list }}
+{{- range $installed.names }}{{ if not (has . $wanted) }}{{ $dropped = append $dropped . }}{{ end }}{{ end }}
+{{- if and $dropped (or (eq (len $dropped) (len $installed.names)) (and $installed.live (gt (len $dropped) 1))) }}
+  {{- fail (printf "these values would abandon the data on the volumes of %s; keep servers.layout, and replace at most one of servers.zones in each upgrade; %s" (join ", " $dropped) $guide) }}
+{{- end }}
+
+{{- range $installed.live }}
+  {{- $claim := (first .spec.volumeClaimTemplates).spec }}
+  {{- if ne (include "flow.bytes" $claim.resources.requests.storage) (include "flow.bytes" $values.storage) }}
+    {{- fail (printf "cannot change servers.storage from %v to %v, because Kubernetes does not change the volumes of a StatefulSet; to grow them, raise the size of each PersistentVolumeClaim, run `kubectl -n %s delete statefulset %s --cascade=orphan`, and repeat this upgrade; %s" $claim.resources.requests.storage $values.storage $.Release.Namespace (join " " $installed.names) $guide) }}
+  {{- end }}
+  {{- if ne ($claim.storageClassName | default "") ($values.storageClassName | default "") }}
+    {{- fail (printf "cannot change servers.storageClassName from %q, because the servers' volumes already exist; %s" ($claim.storageClassName | default "") $guide) }}
+  {{- end }}
+  {{- if $servers.spread }}
+    {{- $before := dig "annotations" "flow/zones" "" .metadata | splitList "," | compact }}
+    {{- $left := list }}
+    {{- range $before }}{{ if not (has . $servers.spread) }}{{ $left = append $left . }}{{ end }}{{ end }}
+    {{- if not $before }}
+      {{- fail (printf "cannot add servers.zones to this release, because its volumes cannot move to other zones; %s" $guide) }}
+    {{- else if gt (len $left) 1 }}
+      {{- fail (printf "these values would abandon the data in the zones %s; replace at most one of servers.zones in each upgrade; %s" (join ", " $left) $guide) }}
+    {{- else if lt (int (first $servers.sets).replicas) (int .spec.replicas) }}
+      {{- fail (printf "cannot reduce the number of servers from %d, because Kubernetes would remove the pods with the highest numbers, whatever their zones; %s" (int .spec.replicas) $guide) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

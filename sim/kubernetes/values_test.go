@@ -1,0 +1,79 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestInvalidValuesAreRejected(t *testing.T) {
+	r := newRelease(t, "restricted")
+	for value, reason := range map[string]string{
+		"servers.storge=1Ti":                                  "storge",
+		"secret.create=false":                                 "secret",
+		"pools.gpu.maxReplica=9":                              "maxReplica",
+		"servers.replicas=three":                              "/servers/replicas",
+		"servers.storage=20GB":                                "/servers/storage",
+		"pools.gpu.cpus=0.5":                                  "/pools/gpu/cpus",
+		"pools.gpu.stopGraceSeconds=3601":                     "/pools/gpu/stopGraceSeconds",
+		"servers.zones={a,a}":                                 "/servers/zones",
+		"pools.gpu.minReplicas=3,pools.gpu.maxReplicas=2":     "above maxReplicas",
+		"servers.serviceAccount.annotations.role=x":           "requires servers.serviceAccount.create",
+		"pools.gpu.podLabels.flow/pool=x":                     "cannot set flow/pool",
+		"servers.layout=perZone,servers.zones={EU_1}":         "cannot be part of a StatefulSet's name",
+		"pools." + strings.Repeat("p", 45) + ".maxReplicas=1": "55 characters (limit 54)",
+	} {
+		if out, err := r.tryHelm("template", "flow", chart, "--set", value); err == nil || !strings.Contains(out, reason) {
+			t.Errorf("with %s, want an error about %q, got %v: %.300s", value, reason, err, out)
+		}
+	}
+}
+
+// Such a tool may be upgrading a release of version 0.1.0.
+func TestRenderingWithoutAClusterKeepsAStatefulSetInEachZone(t *testing.T) {
+	r := newRelease(t, "restricted")
+	if out, err := r.tryHelm("template", "flow", chart, "--set", threeZones); err != nil || !strings.Contains(out, "\n  name: flow-server-c\n") {
+		t.Errorf("got %v: %s", err, out)
+	}
+}
+
+func TestLongestReleaseNameStartsItsPods(t *testing.T) {
+	r := newRelease(t, "restricted")
+	longest := strings.Repeat("n", 45)
+	for name, reason := range map[string]string{longest + "n": "53 characters (limit 52)", "1st": "must start with a letter"} {
+		if out, err := r.tryHelm("install", name, chart); err == nil || !strings.Contains(out, reason) {
+			t.Errorf("with the name %s, want an error about %q, got %v: %s", name, reason, err, out)
+		}
+	}
+	r.helm("install", longest, chart, "--set", threeZones+",serviceMonitor.enabled=true")
+	r.await("server", 3, "latest")
+	r.await("worker", 1, "latest")
+	r.await("setup", 1, "latest")
+}
+
+func TestPodsGetTheirAccountsAnnotationsAndVolumes(t *testing.T) {
+	r := newRelease(t, "restricted")
+	values := []string{"service.annotations.team=ml", "serviceMonitor.enabled=true", "serviceMonitor.labels.release=prometheus"}
+	for _, key := range []string{"servers", "pools.default"} {
+		for _, value := range []string{"serviceAccount.create=true", "serviceAccount.annotations.role=" + key, "podAnnotations.team=ml", "podLabels.tier=batch",
+			"extraVolumes[0].name=models", "extraVolumes[0].configMap.name=models", "extraVolumeMounts[0].name=models", "extraVolumeMounts[0].mountPath=/models"} {
+			values = append(values, key+"."+value)
+		}
+	}
+	r.upgrade(values...)
+	for key, pod := range map[string]object{"servers": r.await("server", 3, "v1")[0], "pools.default": r.await("worker", 1, "v1")[0]} {
+		account := r.request("GET", "serviceaccounts/"+pod.Spec.ServiceAccountName, "")
+		mounted := slices.Contains(pod.Spec.Containers[0].VolumeMounts, struct{ Name, MountPath string }{"models", "/models"})
+		if account.Metadata.Annotations["role"] != key || pod.Metadata.Annotations["team"] != "ml" || pod.Metadata.Labels["tier"] != "batch" || !mounted {
+			t.Errorf("%s has the pod %+v and the account %+v", key, pod, account)
+		}
+	}
+	if service := r.request("GET", "services/flow-api", ""); service.Metadata.Annotations["team"] != "ml" {
+		t.Errorf("the Service is %+v", service)
+	}
+	if monitors := r.list("monitoring.coreos.com:servicemonitors?labelSelector=release%3Dprometheus"); len(monitors) != 1 {
+		t.Errorf("Prometheus would find %d ServiceMonitors", len(monitors))
+	}
+}
