@@ -35,8 +35,9 @@ func targetOf(node *messages.NodeInfo) target {
 
 // reachability is what the probes of a target have shown. The zero value is undecided.
 type reachability struct {
-	reached bool  // the last probe succeeded
-	lost    error // why the target is unreachable; nil until enough probes have failed
+	reached bool      // the last probe succeeded
+	seen    time.Time // when a probe last succeeded
+	lost    error     // why the target is unreachable; nil until enough probes have failed
 }
 
 // prober checks that nodes accept connections on their peer ports. Gossip uses another port, so it
@@ -85,20 +86,21 @@ func (p *prober) start(ctx context.Context, t target) *probing {
 }
 
 func (p *prober) run(ctx context.Context, t target, one *probing) {
-	var failingSince time.Time
+	var failingSince, seen time.Time
 	for failures := 0; ; {
 		if failures == 0 {
 			failingSince = time.Now()
 		}
 		now, pause := reachability{reached: true}, probeEvery
 		if err := p.probe(ctx, messages.NodeID(t.node), t.address); err == nil {
-			failures = 0
+			failures, seen = 0, time.Now()
 		} else {
 			now, pause = reachability{}, min(minProbePause<<min(failures, 8), maxProbePause)
 			if failures++; failures >= maxProbeFailures && time.Since(failingSince) >= unreachableAfter {
 				now.lost = err
 			}
 		}
+		now.seen = seen
 		one.mu.Lock()
 		before := one.state
 		one.state = now

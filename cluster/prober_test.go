@@ -90,16 +90,47 @@ func TestWorkerNodeIsProbedAndThenForgotten(t *testing.T) {
 		if run(2 * probeEvery); m.nodes["w"].Up {
 			t.Fatal("the node is up, although probes fail")
 		}
+		if run(ForgetAfter + time.Minute); len(m.nodes) != 1 {
+			t.Fatal("the node was not removed")
+		}
 	})
+}
 
-	now := time.Unix(10_000, 0)
-	down := func(node, role string, since time.Duration) KnownNode {
-		return KnownNode{Info: &messages.NodeInfo{Id: node, Role: role}, DownSince: now.Add(-since)}
-	}
-	patient := down("patient", messages.RoleWorker, ForgetAfter)
-	patient.LostAfter = time.Hour
-	changes := forgotten([]KnownNode{patient, down("server", "", time.Hour), down("recent", messages.RoleWorker, ForgetAfter-1), down("old", messages.RoleWorker, ForgetAfter)}, now)
-	if len(changes) != 1 || changes[0].(*messages.NodeRemove).Node != "old" {
-		t.Errorf("removals: %v", changes)
+// A stopping node is down. Removing it would restart the calls that it is still running.
+func TestDownNodeIsRemovedOnlyAfterALongSilence(t *testing.T) {
+	const grace, never = 30 * time.Minute, 2 * time.Hour
+	for name, test := range map[string]struct {
+		role            string
+		lostAfter, want time.Duration
+		responds        func(after time.Duration) bool
+	}{
+		"dead":                      {messages.RoleWorker, 0, ForgetAfter, nil},
+		"dead, with patient calls":  {messages.RoleWorker, time.Hour, time.Hour, nil},
+		"a server":                  {"", 0, never, nil},
+		"killed early in its grace": {messages.RoleWorker, 0, ForgetAfter, func(d time.Duration) bool { return d < time.Minute }},
+		"killed after its grace":    {messages.RoleWorker, 0, grace + ForgetAfter, func(d time.Duration) bool { return d < grace }},
+		"disconnected for a minute": {messages.RoleWorker, 0, grace + ForgetAfter, func(d time.Duration) bool { return d < grace && d/time.Minute != 20 }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began, node := time.Now(), knows("w1 down")
+				node.Info.Role, node.DownSince, node.LostAfter = test.role, began, test.lostAfter
+				m := &metaWorld{leads: true, members: []gossip.Member{member("a1")}, nodes: map[string]KnownNode{"a": knows("a1"), "w": node}, due: &messages.GroupPlacement{}}
+				config := m.watch().config
+				config.Self, config.Now = "a", time.Now
+				config.Probe = func(context.Context, messages.NodeID, string) error {
+					if test.responds == nil || !test.responds(time.Since(began)) {
+						return errors.New("connection refused")
+					}
+					return nil
+				}
+				for w := NewWatch(config); len(m.nodes) == 2 && time.Since(began) < never; time.Sleep(calm) {
+					w.look(t.Context())
+				}
+				if stayed := time.Since(began).Round(time.Minute); stayed != test.want {
+					t.Errorf("the node stayed for %v, want %v", stayed, test.want)
+				}
+			})
+		})
 	}
 }

@@ -56,7 +56,7 @@ type WatchConfig struct {
 		Servers(ctx context.Context, group messages.GroupID) ([]Server, error)
 	}
 	// Probe returns an error if a node does not respond at a peer address. If it is nil, gossip
-	// alone decides which nodes are up.
+	// alone decides which nodes are up, and no worker node is removed.
 	Probe  func(ctx context.Context, node messages.NodeID, address string) error
 	Self   messages.NodeID // is never probed
 	Now    func() time.Time
@@ -145,8 +145,7 @@ func (w *Watch) look(ctx context.Context) (settled bool) {
 	}
 	members := w.config.Members()
 	changes := nodeChanges(w.config.NetworkID, members, known, now.Sub(w.leading) > unseenGrace)
-	changes = w.applyProbes(ctx, changes, members, known)
-	changes = append(changes, forgotten(known, now)...)
+	changes = w.applyProbes(ctx, changes, members, known, now)
 	for _, c := range changes {
 		w.tell(ctx, c, now)
 	}

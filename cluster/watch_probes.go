@@ -12,8 +12,9 @@ import (
 )
 
 // applyProbes corrects the node changes that follow from gossip. A node comes up only after a probe
-// has reached it, and a node that is up goes down when probes keep failing.
-func (w *Watch) applyProbes(ctx context.Context, changes []proto.Message, members []gossip.Member, known []KnownNode) []proto.Message {
+// has reached it, and a node that is up goes down when probes keep failing. It adds the removals of
+// worker nodes that have been silent for too long.
+func (w *Watch) applyProbes(ctx context.Context, changes []proto.Message, members []gossip.Member, known []KnownNode, now time.Time) []proto.Message {
 	if w.config.Probe == nil {
 		return changes
 	}
@@ -23,12 +24,25 @@ func (w *Watch) applyProbes(ctx context.Context, changes []proto.Message, member
 			targets = append(targets, targetOf(m.Info))
 		}
 	}
+	overdue := map[target]KnownNode{}
 	for _, k := range known {
-		if k.Up && k.Info.GetRole() == messages.RoleWorker {
-			targets = append(targets, targetOf(k.Info))
+		if k.Info.GetRole() != messages.RoleWorker || !k.Up && now.Sub(k.DownSince) < k.forgetAfter() {
+			continue
+		}
+		if targets = append(targets, targetOf(k.Info)); !k.Up {
+			overdue[targetOf(k.Info)] = k
 		}
 	}
 	probed := w.prober.follow(ctx, targets)
+	for _, t := range targets {
+		if k, ok := overdue[t]; ok {
+			// A stopping node is down, but responds to probes for as long as it has calls.
+			if state := probed[t]; state.lost != nil && time.Since(state.seen) >= k.forgetAfter() {
+				changes = append(changes, &messages.NodeRemove{Node: t.node})
+			}
+			delete(probed, t) // it is known to be down, so it needs no warning
+		}
+	}
 	changes = slices.DeleteFunc(changes, func(change proto.Message) bool {
 		up, ok := change.(*messages.NodeUp)
 		return ok && up.Node.GetId() != string(w.config.Self) && !probed[targetOf(up.Node)].reached
@@ -54,19 +68,12 @@ func (w *Watch) applyProbes(ctx context.Context, changes []proto.Message, member
 	return changes
 }
 
-// ForgetAfter is how long a worker node is down before it is removed from the model.
+// ForgetAfter is how long a worker node is down and silent before it is removed from the model.
 const ForgetAfter = 10 * time.Minute
 
-// forgotten returns the removals of the worker nodes that have been down for ForgetAfter. A node
-// stays longer if its calls may survive a longer silence, because its sessions are removed with it.
-func forgotten(known []KnownNode, now time.Time) (changes []proto.Message) {
-	for _, k := range known {
-		if !k.Up && k.Info.GetRole() == messages.RoleWorker && now.Sub(k.DownSince) >= max(ForgetAfter, k.LostAfter) {
-			changes = append(changes, &messages.NodeRemove{Node: k.Info.GetId()})
-		}
-	}
-	return changes
-}
+// forgetAfter is longer than ForgetAfter if the node's calls may survive a longer silence, because
+// its sessions are removed with it.
+func (k KnownNode) forgetAfter() time.Duration { return max(ForgetAfter, k.LostAfter) }
 
 // UnreachableReason returns the status message of a node whose peer port cannot be reached.
 func UnreachableReason(address string) string {

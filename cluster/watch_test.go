@@ -101,7 +101,9 @@ func (m *metaWorld) Propose(_ context.Context, group messages.GroupID, c proto.M
 		}
 		m.nodes[c.Node.Id] = KnownNode{Info: c.Node, Up: true}
 	case *messages.NodeDown:
-		m.nodes[c.Node] = KnownNode{Info: m.nodes[c.Node].Info}
+		m.nodes[c.Node] = KnownNode{Info: m.nodes[c.Node].Info, DownSince: time.Now()}
+	case *messages.NodeRemove:
+		delete(m.nodes, c.Node)
 	case *messages.RaiseFeatureLevel:
 		m.raised = c.Level
 	case *messages.PlaceGroup:

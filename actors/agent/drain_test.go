@@ -84,3 +84,23 @@ func TestDrainGracePeriodAppliesToOneDrain(t *testing.T) {
 		}
 	})
 }
+
+// The node is down while it stops, so it also loses its assignments.
+func TestStoppingNodeKeepsItsCallForALongGracePeriod(t *testing.T) {
+	const grace = 30 * time.Minute
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		a := w.agents[lead1]
+		a.config.Grace = grace
+		w.place("c1", on(1))
+		w.partition.run("hang once", 1)
+		w.until("it runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
+		go a.Stop(t.Context())
+		time.Sleep(time.Second)
+		a.Assign(Assignments{})
+		time.Sleep(grace - 2*time.Second)
+		if alive, started := w.workers[lead1].count(); alive != 1 || started != 1 || len(w.partition.all()) != 1 || len(commands[*messages.ExpireSlots](w.partition)) != 0 {
+			t.Fatalf("%d of %d workers are alive, and the partition has %d slots", alive, started, len(w.partition.all()))
+		}
+		w.until("the slot is revoked", 5*time.Second, func() bool { return len(w.partition.all()) == 0 })
+	})
+}

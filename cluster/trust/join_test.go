@@ -49,7 +49,7 @@ func admitHonestly(ctx context.Context, a Admission, c net.Conn) { _ = a.Serve(c
 
 func newWorkerKey(t *testing.T) *WorkerIdentity {
 	t.Helper()
-	key, err := OpenWorkerIdentity(filepath.Join(t.TempDir(), WorkerKeyFile))
+	key, err := OpenWorkerIdentity(filepath.Join(t.TempDir(), WorkerKeyFile), "here")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,11 +34,16 @@ type issued struct {
 	servers     *x509.CertPool
 }
 
-// OpenWorkerIdentity reads the key in a file, which it creates if necessary.
-func OpenWorkerIdentity(path string) (*WorkerIdentity, error) {
+// locationHeader is the PEM header that stores where a key was created.
+const locationHeader = "Location"
+
+// OpenWorkerIdentity reads the key in a file, which it creates if necessary. The location must
+// differ between nodes that run concurrently. A key from another location is replaced, so that a
+// copy of a data directory becomes a separate node.
+func OpenWorkerIdentity(path, location string) (*WorkerIdentity, error) {
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		text, err = createWorkerKey(path)
+	if block, _ := pem.Decode(text); errors.Is(err, fs.ErrNotExist) || block != nil && block.Headers[locationHeader] != location {
+		text, err = createWorkerKey(path, location)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the worker node's key: %w", err)
@@ -54,7 +59,7 @@ func OpenWorkerIdentity(path string) (*WorkerIdentity, error) {
 	return w, err
 }
 
-func createWorkerKey(path string) ([]byte, error) {
+func createWorkerKey(path, location string) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -63,7 +68,7 @@ func createWorkerKey(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})
+	text := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Headers: map[string]string{locationHeader: location}, Bytes: der})
 	return text, replaceFile(path, string(text))
 }
 

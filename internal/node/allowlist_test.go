@@ -86,7 +86,7 @@ type tokenHolder struct {
 func (w *world) joinAsWorker() *tokenHolder {
 	t, server, token := w.t, w.nodes[0], trust.NewJoinToken(tokenText)
 	t.Helper()
-	key, err := trust.OpenWorkerIdentity(filepath.Join(t.TempDir(), trust.WorkerKeyFile))
+	key, err := trust.OpenWorkerIdentity(filepath.Join(t.TempDir(), trust.WorkerKeyFile), "here")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -100,16 +100,17 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	c.add("place", func(context.Context) error { return w.place.end() })
 	w.world = workerWorld(w.place)
 	w.place.secured = !w.token.IsZero()
-	if w.key, err = trust.OpenWorkerIdentity(filepath.Join(w.place.path, trust.WorkerKeyFile)); err != nil {
+	hostname, _ := os.Hostname()
+	port := w.place.seat.Entry().Port
+	if w.key, err = trust.OpenWorkerIdentity(filepath.Join(w.place.path, trust.WorkerKeyFile), hostname+"/"+join(w.config.Advertise, port+1)); err != nil {
 		return err
 	}
-	self, id, port := w.place.directory.Identity(), w.key.ID(w.token), w.place.seat.Entry().Port
+	self, id := w.place.directory.Identity(), w.key.ID(w.token)
 	w.log = w.log.With("node", self.Name)
 	isolation, err := w.config.isolates(w.place, w.log)
 	if err != nil {
 		return err
 	}
-	hostname, _ := os.Hostname()
 	w.info = &messages.NodeInfo{Id: string(id), Name: self.Name, AnyName: w.config.Name == "", Boot: self.Boot, Cpus: int32(w.config.CPUs),
 		ApiAddress: join(w.config.Advertise, port), PeerAddress: join(w.config.Advertise, port+1),
 		Hostname: hostname, Version: messages.Version, FeatureLevel: level, Pid: int32(os.Getpid()), Isolation: isolation, Labels: w.config.Labels, Zone: w.config.Zone}

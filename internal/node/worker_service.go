@@ -138,6 +138,9 @@ func (s *workerService) Announce(ctx context.Context, node *messages.NodeInfo) e
 	if _, err := s.describeNetwork(); err != nil {
 		return err // below LevelRoles, the model would take the node for a server
 	}
+	if err := s.checkNamesake(ctx, node); err != nil {
+		return err
+	}
 	id := messages.NodeID(node.Id)
 	if s.peers.Probe(ctx, id, node.PeerAddress) == nil {
 		return s.record(ctx, &messages.NodeUp{Node: node})
@@ -149,6 +152,17 @@ func (s *workerService) Announce(ctx context.Context, node *messages.NodeInfo) e
 		}
 	}
 	return messages.Errorf(messages.Unavailable, "add node", node.Name, "%s from server %s", reason, s.name()).WithHint("check the firewall, --bind and --advertise")
+}
+
+// checkNamesake returns an error while another node with the same name is completing its calls.
+// That node is down in the model, which would replace it and restart those calls.
+func (s *workerService) checkNamesake(ctx context.Context, node *messages.NodeInfo) error {
+	other := s.nodeObject(messages.NodeID(node.Name)) // the lookup also accepts a name
+	if node.AnyName || other.GetMessage() != reasonLeaving || other.Id == node.Id || s.peers.Probe(ctx, messages.NodeID(other.Id), other.GetNode().PeerAddress) != nil {
+		return nil
+	}
+	return messages.Errorf(messages.Conflict, "add node", node.Name, "the name is taken by node %s, which is still stopping", other.Id).
+		WithHint("use a different --name, or wait until that node has exited")
 }
 
 // Leave records a stopping worker node as down, which moves its slots. Once its calls have ended,

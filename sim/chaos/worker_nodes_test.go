@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -183,6 +184,49 @@ func TestWorkerNodesComeAndGo(t *testing.T) {
 			t.Errorf("%s exited with %v: %s", n.Name, err, lastLine(n))
 		}
 	}
+}
+
+func TestCopyOfAWorkerNodeLeavesTheOriginalItsCall(t *testing.T) {
+	f := newFleet(t, 1)
+	original := f.join(1, "--stop-grace", "30m")[0]
+	image := t.TempDir()
+	for _, name := range []string{"identity", "worker-key"} {
+		text, err := os.ReadFile(filepath.Join(original.Data, name))
+		if err = errors.Join(err, os.WriteFile(filepath.Join(image, name), text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	startCopy := func(name string, flags ...string) *Node {
+		n, err := f.pool.Add(name)
+		if err == nil {
+			err = os.CopyFS(n.Data, os.DirFS(image))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.Flags = slices.Concat(original.Flags, flags, []string{"--runtime", t.TempDir()}) // as on another machine
+		start(t, n)
+		return n
+	}
+	f.commit(f.repository, "held.py", waitsForFile)
+	f.cli("spawn", "-g", f.repository, "-m", "held")
+	_, release := f.hold("call")
+
+	second := startCopy("second")
+	f.until("the copy to join", soon, func() bool { return f.status(second) == "up" })
+	if status := f.status(original); status != "up" {
+		t.Fatalf("the original's status is %q", status)
+	}
+
+	// A copy with the same name waits until the original has exited.
+	original.Signal(syscall.SIGTERM)
+	f.until("the original to be stopping", soon, func() bool { return f.status(original) == "down" })
+	namesake := startCopy("namesake", "--name", original.Name)
+	f.until("the name to be refused", soon, func() bool { return strings.Contains(readLog(t, namesake), "which is still stopping") })
+	if call := release(); call.GetResult() != "1" {
+		t.Errorf("the call finished in attempt %s", call.GetResult())
+	}
+	f.until("the copy to get the name", soon, func() bool { _, ok := namesake.Ready(); return ok })
 }
 
 func readLog(t *testing.T, n *Node) string {
