@@ -52,7 +52,7 @@ class Local(_client.Here):
         super().__init__()
         self.functions, self.events = functions, events
         self.edition = _project.edition(each.function if isinstance(each, Method) else each for each in functions.values())
-        self._keyed: dict[str, tuple[list[Any], LocalCall]] = {}  # requests and their calls by key
+        self._keyed: dict[str, dict[str, tuple[list[Any], LocalCall]]] = {}  # requests and their calls, by key and socket
         self._turns: dict[str, threading.RLock] = {}  # serializes threads that send the same key
         self._scheduler = Scheduler(functions, events, _run, plan, settings or {})
 
@@ -76,8 +76,8 @@ class Local(_client.Here):
         """Answers the requests of a `Result`."""
         scheduler = self._scheduler
         if method == "Tasks/FindCalls":
-            _, found = self._keyed.get(request["key"], (None, None))
-            return {} if found is None else {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket}]}
+            keyed = self._keyed.get(request["key"], {}).values()
+            return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}
         call = scheduler.calls.get(request.get("id", ""))
         if call is None:
             return super().ask(method, request)
@@ -103,13 +103,15 @@ class Local(_client.Here):
             _check.check_policy(request["policy"])
         if "key" not in request:
             return _info(self._submit(request))
-        key, content = request["key"], [request.get("socket"), request.get("workflow"), request.get("data") if "workflow" in request else arguments_of(request, json.loads)]
+        key, socket = request["key"], request.get("socket", "")
+        content = [request.get("workflow"), request.get("data") if "workflow" in request else arguments_of(request, json.loads)]
         with self._turns.setdefault(key, threading.RLock()):
-            if key not in self._keyed:
-                self._keyed[key] = content, self._submit(request)
-        if self._keyed[key][0] != content:
+            keyed = self._keyed.setdefault(key, {})
+            if socket not in keyed:
+                keyed[socket] = content, self._submit(request)
+        if keyed[socket][0] != content:
             raise Refused(f"the key {key} was used for another call with a different function or arguments; use a new idempotency key")
-        return _info(self._keyed[key][1])
+        return _info(keyed[socket][1])
 
     def _submit(self, request: Mapping[str, Any]) -> LocalCall:
         if "workflow" in request:

@@ -112,7 +112,7 @@ _IMPOSSIBLE = [
 # The first rule that matches a cell declares it.
 RULES = {
     "once": [
-        _gap({"local"}, "`testing.local` rejects a key that a call to another socket has used."),
+        Rule({"local"}),
         _gap(_WRAPPER, _WRAPPED),
         Rule(_INSIDE, Expected(error="Refused")),
         _skip({"celery", "plug", "schedule"}, "The sender cannot set a key."),
