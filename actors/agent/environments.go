@@ -192,7 +192,7 @@ func (b *builder) build(e *environment) {
 			})
 		}
 	}
-	tried := e.tried || e.processor.App != "" // only a worker can list an app's tasks
+	tried := e.tried || e.processor.HasManifest() // only a worker can list an app's tasks
 	b.system.Go(func() {
 		result, err := b.environments.Prepare(ctx, e.processor, progress)
 		result.Processor, result.Resources = e.key.processor, resourceRequest(e.key, e.processor)

@@ -135,9 +135,12 @@ flowcli spawn -n proc1`,
 		if s.processor.GetProcessor().GetApp() != "" {
 			return s.spawnApp(cmd.Context(), flags, timeout, !*noWait)
 		}
-		functions, err := s.build(cmd.Context())
+		functions, err := s.build(cmd.Context(), flags)
 		if err != nil {
 			return err
+		}
+		if s.processor.GetProcessor().ManageSockets {
+			return s.finishManaged(cmd.Context(), functions, timeout, !*noWait)
 		}
 		ctx, cancel := timeout.bound(cmd.Context())
 		defer cancel()
@@ -264,7 +267,7 @@ func (s *spawning) adopt(cmd *cobra.Command, fields []field) error {
 // build makes queue and processor, and gives the functions that get sockets.
 // The code is looked at first, and the sockets that there are, so that what
 // cannot be done changes nothing.
-func (s *spawning) build(ctx context.Context) ([]string, error) {
+func (s *spawning) build(ctx context.Context, flags *pflag.FlagSet) ([]string, error) {
 	if err := s.settleSource(ctx); err != nil {
 		return nil, err
 	}
@@ -276,14 +279,14 @@ func (s *spawning) build(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	functions := publicFunctions(found)
-	if len(functions) == 0 {
+	if len(functions) == 0 && !found.NeedsImport {
 		return nil, messages.Errorf(messages.NotFound, "spawn", s.processor.GetProcessor().GetModule(), "nothing to deploy: the module has no public function at commit %s", short(found.Commit)).
 			WithHint("specify the module that defines the functions; imported functions are not deployed")
 	}
 	if err := s.socketsFree(ctx, functions); err != nil {
 		return nil, err
 	}
-	if err := s.settleVanished(ctx, found); err != nil {
+	if err := s.chooseSockets(ctx, flags, found); err != nil {
 		return nil, err
 	}
 	if err := s.readSettings(ctx, found); err != nil {

@@ -77,16 +77,12 @@ func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *
 		return err
 	}
 	has := there.GetObject().GetProcessor()
-	p.AppPrefix, p.AppQueue, p.Prune = firstOf(s.prefix, has.GetAppPrefix()), firstOf(flagText(flags, "queue"), has.GetAppQueue()), s.prune
+	s.followManifests(flags, has)
 	if err := s.celeryOptions(flags, has); err != nil {
 		return err
 	}
-	s.queue = firstOf(p.AppQueue, s.processor.Name)
 	s.sendIf(p.App != has.GetApp(), "processor.app")
 	s.sendIf(!slices.Equal(p.AppOptions, has.GetAppOptions()), "processor.app_options")
-	s.sendIf(p.AppPrefix != has.GetAppPrefix(), "processor.app_prefix")
-	s.sendIf(p.AppQueue != has.GetAppQueue(), "processor.app_queue")
-	s.sendIf(p.Prune != has.GetPrune(), "processor.prune")
 	s.c.noteUncommitted(ctx, p.Gitrepo)
 	s.step("app %s at commit %s", p.Module, short(found.Commit))
 	for _, step := range []func(context.Context) error{s.makeQueue, s.storeEnvFile, s.makeProcessor} {
@@ -141,7 +137,7 @@ func (s *spawning) sendIf(changed bool, field string) {
 // the network rejected that revision's tasks.
 func appOutcome(r *messages.ObjectResponse) (done bool, err error) {
 	p := r.Object.GetProcessor()
-	if p.GetApp() == "" || p.ManifestRevision == p.AppRevision() {
+	if !p.HasManifest() || p.ManifestRevision == p.AppRevision() {
 		return true, nil
 	}
 	for _, o := range r.Related {

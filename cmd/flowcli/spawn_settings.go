@@ -39,9 +39,9 @@ func settingsIn(function, source string, reported ...*messages.Setting) (said co
 	f := &messages.Function{Name: function, Settings: declaredSettings(reported, source)}
 	if strings.Contains(function, ".") {
 		f.Kind = messages.FunctionKind_FUNCTION_METHOD
-	} else if at := slices.IndexFunc(f.Settings, func(s *messages.Setting) bool { return s.Name == "name" }); at >= 0 {
-		return said, messages.Errorf(messages.Invalid, "read settings of", function, "name=%s: only the tasks of an app can choose their socket's name", f.Settings[at].Value).
-			WithHint("remove the setting, or deploy with --app")
+	}
+	if err := setting.CheckUnnamed(f); err != nil {
+		return said, err
 	}
 	said.socket, said.paths, err = setting.Declared(f)
 	return said, err
@@ -77,6 +77,9 @@ func onlyField(s *messages.Socket, path string) *messages.Socket {
 func (s *spawning) readSettings(ctx context.Context, found *messages.InspectResponse) (err error) {
 	s.before, s.now = map[string]codeSettings{}, map[string]codeSettings{}
 	for _, f := range found.Functions {
+		if found.NeedsImport && setting.IsComputed(f) { // a worker reports its settings
+			continue
+		}
 		if s.now[f.Name], err = settingsIn(f.Name, f.Source, f.Settings...); err != nil {
 			return err
 		}

@@ -172,10 +172,12 @@ func connectionNeeds(o *messages.Object, set func(field string) bool) (needs []N
 func appNeeds(o *messages.Object, set func(field string) bool) (needs []Need) {
 	p := o.GetProcessor()
 	created := set("name") // an update cannot set the name
-	if p == nil || created && p.App == "" {
+	if p == nil || created && !p.HasManifest() {
 		return nil
 	}
-	if set("processor.app_prefix") {
+	if created && p.App == "" {
+		needs = append(needs, moduleSockets(p.AppPrefix, p.Module))
+	} else if set("processor.app_prefix") {
 		needs = append(needs, Need{Any: kinds[messages.Kind_KIND_SOCKET].add, Kind: messages.Kind_KIND_SOCKET, Name: p.AppPrefix + "*"})
 	}
 	if set("processor.app_queue") {
@@ -190,11 +192,42 @@ func appNeeds(o *messages.Object, set func(field string) bool) (needs []Need) {
 	return needs
 }
 
+// moduleSockets requires the permission for the sockets that the network creates for a single module.
+func moduleSockets(prefix, module string) Need {
+	return Need{Any: kinds[messages.Kind_KIND_SOCKET].add, Kind: messages.Kind_KIND_SOCKET, Name: prefix + module + ".*"}
+}
+
+// managedNeeds extends the Need.Then of an update that lets the network create sockets under new names.
+func managedNeeds(m *messages.UpdateRequest, others func(*messages.Object) []Need) func(*messages.Object) []Need {
+	if !names(m, "processor.manage_sockets", "processor.module") {
+		return others
+	}
+	return func(stored *messages.Object) (needs []Need) {
+		if others != nil {
+			needs = others(stored)
+		}
+		from := func(field string) *messages.Processor {
+			if names(m, "processor."+field) {
+				return m.Object.GetProcessor()
+			}
+			return stored.GetProcessor()
+		}
+		if !from("manage_sockets").GetManageSockets() {
+			return needs
+		}
+		if !stored.GetProcessor().GetManageSockets() {
+			queue := cmp.Or(from("app_queue").GetAppQueue(), stored.GetName())
+			needs = append(needs, Need{Any: kinds[messages.Kind_KIND_QUEUE].add, Kind: messages.Kind_KIND_QUEUE, Name: queue}, on(messages.Kind_KIND_QUEUE, queue, "READ_QUEUE"))
+		}
+		return append(needs, on(m.Kind, m.Name, RunTask), moduleSockets(from("app_prefix").GetAppPrefix(), from("module").GetModule()))
+	}
+}
+
 const addPrivilege Right = "ADD_PRIVILEGE"
 
 // codeFields are the processor fields that determine which code runs.
 var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "build", "python", "overrides",
-	"app", "app_options", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container"}
+	"app", "app_options", "manage_sockets", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container"}
 
 // apart is the processor field that isolates its functions from the node.
 const apart = "apart"
@@ -220,7 +253,7 @@ func update(m *messages.UpdateRequest) []Need {
 		}
 	}
 	if len(asked) > 0 {
-		needs[len(needs)-1].Then = effectsOnStored(m)
+		needs[len(needs)-1].Then = managedNeeds(m, effectsOnStored(m))
 	}
 	return append(needs, effectsOfUpdate(m)...)
 }

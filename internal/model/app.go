@@ -57,6 +57,9 @@ func (c *change) checkApp(op string, o *messages.Object) *messages.Error {
 	case len(strings.Join(p.Env, "")) > messages.MaxEnv:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "the environment variables are too large (limit %d bytes)", messages.MaxEnv)
 	}
+	if refusal := checkManaged(op, o); refusal != nil {
+		return refusal
+	}
 	if refusal := c.normalizeSecrets(op, o, p.BuildSecrets); refusal != nil {
 		return refusal
 	}
@@ -87,6 +90,9 @@ func (c *change) checkAppUpdate(op string, o *messages.Object, fields []string) 
 			return refusal
 		}
 	}
+	if refusal := c.checkManagedUpdate(op, o, fields); refusal != nil {
+		return refusal
+	}
 	before := load(c, o.Kind, o.Id).GetProcessor()
 	if (before.App == "") != (o.GetProcessor().App == "") {
 		return messages.Errorf(messages.Conflict, op, o.Name, "a processor that runs a single module cannot be changed to run an app, or vice versa").WithHint("delete the processor, or choose another name")
@@ -101,7 +107,7 @@ func (c *change) checkAppUpdate(op string, o *messages.Object, fields []string) 
 // not been applied. reported has already copied the report into the deployment.
 func (c *change) reportedApp(o, processor *messages.Object, r *messages.DeploymentReport) {
 	p, d := processor.GetProcessor(), o.GetDeployment()
-	if p.App == "" || processor.Status == Deleting || FeatureLevel(c) < messages.LevelApps {
+	if !p.HasManifest() || processor.Status == Deleting || FeatureLevel(c) < messages.LevelApps {
 		return
 	}
 	pending, current := p.Serving != nil, r.GetManifest().GetRevision() == p.AppRevision()
@@ -160,11 +166,7 @@ func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest,
 
 func (c *change) followManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	const op = "deploy app"
-	p := processor.GetProcessor()
-	before, now := declaredSockets(c, processor.Id), &messages.Manifest{}
-	for _, s := range m.Sockets {
-		now.Sockets = append(now.Sockets, &messages.AppSocket{Name: p.AppPrefix + s.Name, Socket: s.Socket})
-	}
+	before, now := declaredSockets(c, processor.Id), withPrefix(processor, m.Sockets)
 	if refusal := c.pruneSockets(op, processor, m.Functions, before, socketsByName(now), how); refusal != nil {
 		return refusal
 	}
@@ -174,7 +176,24 @@ func (c *change) followManifest(processor *messages.Object, m *messages.Manifest
 		return refusal
 	}
 	c.replaceFunctions(processor, functions)
+	return c.declareSockets(op, processor, now, before)
+}
+
+// withPrefix returns a manifest that has only sockets, by their full names.
+func withPrefix(processor *messages.Object, sockets []*messages.AppSocket) *messages.Manifest {
+	m := &messages.Manifest{}
+	for _, s := range sockets {
+		m.Sockets = append(m.Sockets, &messages.AppSocket{Name: processor.GetProcessor().AppPrefix + s.Name, Socket: s.Socket})
+	}
+	return m
+}
+
+// declareSockets creates or updates the sockets of a manifest, and stores their declarations.
+func (c *change) declareSockets(op string, processor *messages.Object, now *messages.Manifest, before map[string]*messages.Socket) *messages.Error {
 	for _, s := range now.Sockets {
+		if refusal := checkModuleSocket(op, processor, s.Name); refusal != nil {
+			return refusal
+		}
 		if refusal := c.declareSocket(op, processor, s, before[s.Name]); refusal != nil {
 			return refusal
 		}
@@ -295,7 +314,7 @@ func socketsByName(m *messages.Manifest) map[string]*messages.Socket {
 // apps checks that only apps declare sockets, and that each declared socket has its task.
 func (k checker) apps() error {
 	for _, id := range keysBelow(k.view, []byte(declarations)) {
-		if o := load(k.view, messages.Kind_KIND_PROCESSOR, id); o.GetProcessor().GetManifestRevision() == 0 {
+		if o := load(k.view, messages.Kind_KIND_PROCESSOR, id); o.GetProcessor().GetManifestRevision() == 0 && !o.GetProcessor().GetManageSockets() {
 			return fmt.Errorf("processor %s has declared sockets, but no manifest (list of tasks) is stored for its app", id)
 		}
 		declared := declaredSockets(k.view, id)

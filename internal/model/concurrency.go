@@ -72,7 +72,7 @@ func (c *change) chooseConcurrency(p *messages.Processor, functions []*messages.
 		return
 	}
 	unset := p.Concurrency == 0 && !p.Auto
-	p.ConcurrencyPending, p.Target = unset && p.App != "", 0
+	p.ConcurrencyPending, p.Target = unset && (p.App != "" || p.ManageSockets && !anyExpectsConcurrency(functions)), 0
 	if p.Auto = p.Auto || unset && anyExpectsConcurrency(functions); p.Auto && p.Concurrency == 0 {
 		p.Concurrency = MaxConcurrency
 	}

@@ -53,6 +53,9 @@ func (c *change) create(m *messages.Create) *messages.Error {
 	}
 	if fresh.Kind == messages.Kind_KIND_PROCESSOR {
 		c.setApart(nil, fresh, m.By)
+		if fresh.GetProcessor().ManageSockets && len(m.Sockets) > 0 {
+			return c.createManaged(op, fresh, m)
+		}
 		return c.createProcessor(op, fresh, m.Functions)
 	}
 	c.save(fresh)

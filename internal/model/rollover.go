@@ -99,7 +99,7 @@ func (c *change) rollOver(o *messages.Object) {
 	if p.Serving == nil || !slices.ContainsFunc(sampleDeployments(c, o), ready) {
 		return
 	}
-	if p.App != "" && p.ManifestRevision != p.AppRevision() {
+	if p.HasManifest() && p.ManifestRevision != p.AppRevision() {
 		return // reportedApp applies the manifest first
 	}
 	functions := staged(c, o.Id)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/messages"
@@ -39,6 +40,10 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 	if refusal := setFields(op, fresh, m); refusal != nil {
 		return refusal
 	}
+	if fresh.GetProcessor().GetManageSockets() { // its tasks follow its manifest
+		m = proto.CloneOf(m)
+		m.Functions = nil
+	}
 	if o.Kind == messages.Kind_KIND_PLUG {
 		c.followTarget(o, fresh, m)
 	}
@@ -59,6 +64,7 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 		c.setApart(o, fresh, m.By)
 		c.recordOverrides(o, fresh, m.By)
 		c.updateProcessor(o, fresh, m)
+		c.adoptSockets(o, fresh, m)
 		c.forceManifest(fresh, m)
 	case messages.Kind_KIND_NODE, messages.Kind_KIND_SCHEDULER:
 		c.save(fresh)
@@ -306,6 +312,8 @@ func (c *change) restarts(old, fresh *messages.Object, m *messages.Update) bool 
 	switch {
 	case !sameCode(codeOf(old.GetProcessor()), codeOf(fresh.GetProcessor())):
 		return true
+	case old.GetProcessor().ManageSockets != fresh.GetProcessor().ManageSockets: // only a new worker reports a manifest
+		return true
 	case again && slices.Contains(m.Fields, "requested_status"): // code that was read again together with a status to be in is a restart
 		return true
 	case again && slices.ContainsFunc(deployments, failed):
@@ -317,7 +325,7 @@ func (c *change) restarts(old, fresh *messages.Object, m *messages.Update) bool 
 // rereads reports whether an update has read a processor's repository again. That finds no functions
 // for an app.
 func rereads(o *messages.Object, m *messages.Update) bool {
-	return len(m.Functions) > 0 || o.GetProcessor().App != "" && slices.Contains(m.Fields, "processor.resolved_commit")
+	return len(m.Functions) > 0 || o.GetProcessor().HasManifest() && slices.Contains(m.Fields, "processor.resolved_commit")
 }
 
 // begin forgets what was reported of code before it was started again.

@@ -42,13 +42,18 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 			f.InputSchema = ""
 		}
 	}
+	return completeManifest(m, reported.Warnings, masked)
+}
+
+// completeManifest adds a manifest's digest and warnings.
+func completeManifest(m *messages.Manifest, warnings []string, masked *mask) (*messages.Manifest, error) {
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {
 		return nil, fmt.Errorf("internal error: cannot encode the app's manifest: %w", err)
 	}
 	sum := sha256.Sum256(encoded)
 	m.Digest = hex.EncodeToString(sum[:12])
-	for _, warning := range reported.Warnings[:min(len(reported.Warnings), maxWarnings)] {
+	for _, warning := range warnings[:min(len(warnings), maxWarnings)] {
 		if masked != nil {
 			warning = masked.replace.Replace(warning)
 		}

@@ -84,6 +84,11 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
 				continue
 			}
+			if ready, ok := e.(worker.Ready); ok && env.App == "" && env.Manifest != "" {
+				manifest, err := readModuleManifest(&env, ready.Manifest, masked)
+				all = append(all, agent.Ready{Manifest: manifest, Err: err})
+				continue
+			}
 			if ready, ok := e.(worker.Ready); ok && ready.Manifest != "" {
 				manifest, err := readManifest(ready.Manifest, masked)
 				all = append(all, agent.Ready{Manifest: manifest, Err: err})

@@ -18,13 +18,13 @@ func kindOf(word string) messages.FunctionKind {
 
 // needsFixedHashes reports whether a Python module may have a durable function. Its workers must
 // iterate over sets in the same order, or a replay would make other requests than the first run.
-// Only an app's manifest can rule that out.
+// If it has a manifest, only that can rule that out.
 func (s *Source) needsFixedHashes(ctx context.Context, p *messages.Processor, c checkout) bool {
 	if c.module.language != messages.Python {
 		return false
 	}
-	if p.GetApp() != "" {
-		return c.module.table != nil
+	if p.HasManifest() {
+		return c.module.table != nil || p.ManageSockets
 	}
 	const decorator = "durable"
 	text, err := os.ReadFile(filepath.Join(c.dir, c.module.file))

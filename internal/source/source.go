@@ -213,6 +213,11 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 	if p.GetApp() != "" {
 		e.Module, e.App, e.AppOptions, e.AppPrefix = p.Module, p.App, p.AppOptions, p.AppPrefix
 	}
+	if p.GetManageSockets() {
+		if e.Manifest, err = s.moduleManifest(ctx, p, c); err != nil {
+			return messages.Environment{}, err
+		}
+	}
 	if image := messages.PinnedImage(p.GetResolvedCommit()); image != "" {
 		return e, s.contain(ctx, p, c, image, progress, &e)
 	}

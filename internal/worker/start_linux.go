@@ -308,6 +308,9 @@ func (p *Process) greets(env messages.Environment) hello {
 		h.Functions[f.GetName()] = signatureOf(f)
 	}
 	h.App, h.AppOptions, h.AppPrefix, h.Manifest = env.App, env.AppOptions, env.AppPrefix, env.Manifest
+	if env.App == "" { // the node merges what the worker reports into the parser's manifest
+		h.Manifest, h.Describe = "", env.Manifest != ""
+	}
 	h.Shell, h.Variables = env.Shell, map[string]string{}
 	for _, text := range env.Env {
 		variable, value, _ := strings.Cut(text, "=")

@@ -29,6 +29,8 @@ var Processor = []Setting{
 		Help: "The name of the queue for an app's new sockets. Defaults to the processor's name."},
 	{Name: "prune", Field: "processor.prune", Form: messages.SettingOptions_BOOLEAN, Default: "false", Topic: "Code", NoFlag: true,
 		Help: "Decides what happens if new code for an app removes a task that has a socket. If true, the socket is deleted. If false, the new code is not deployed."},
+	{Name: "manage_sockets", Field: "processor.manage_sockets", Form: messages.SettingOptions_BOOLEAN, Default: "false", Topic: "Code", NoFlag: true,
+		Help: "If true, Flow creates and updates a socket for each public function of a single module, as it does for an app. `appPrefix`, `appQueue` and `prune` then apply. It cannot be turned off again."},
 	{Name: "public_hooks", Field: "processor.public_hooks", Form: messages.SettingOptions_SWITCH, Default: "false", Topic: "HTTP",
 		Help: "let anyone call the processor's webhooks that have verify=\"none\", without a token or a signature (admins only)"},
 	{Name: "module_path", Field: "processor.modulepath", Form: messages.SettingOptions_TEXT, Aliases: []string{"modulepath"}, Short: "mp", Topic: "Code", SelectsCode: true,

@@ -224,7 +224,7 @@ func (o *Service) refuseLoss(ctx context.Context, name string, functions []*mess
 		processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, name)
 		return nil
 	})
-	if err != nil || processor == nil {
+	if err != nil || processor == nil || len(functions) > 0 && processor.GetProcessor().HasManifest() { // ReviewManifest checks new code
 		return err
 	}
 	retired, by, err := o.neededByPins(ctx, processor, functions)

@@ -161,6 +161,12 @@ func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, [
 
 // inspectWith is inspect with the files and keys of the node's own user, or without them.
 func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys bool) (string, []*messages.Function, error) {
+	commit, functions, err := o.parse(ctx, p, keys)
+	return commit, withoutPlaceholders(functions), err
+}
+
+// parse is inspectWith, but also returns the parser's placeholders.
+func (o *Service) parse(ctx context.Context, p *messages.Processor, keys bool) (string, []*messages.Function, error) {
 	bounded, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
 	if p.BuiltinEcho {

@@ -23,12 +23,13 @@ func (o *Service) inspectProject(ctx context.Context, p *messages.Processor) (*m
 		}
 		p.Module, p.App = root.GetModule(), root.GetApp()
 	}
-	commit, functions, err := o.inspectWith(ctx, p, keys)
+	commit, functions, err := o.parse(ctx, p, keys)
 	if err != nil {
 		return nil, err
 	}
 	table, err := o.table(ctx, p, commit)
-	return &messages.InspectResponse{Commit: commit, Functions: functions, Project: table}, err
+	imports := o.cluster.Level() >= messages.LevelManifests && needsImport(functions)
+	return &messages.InspectResponse{Commit: commit, Functions: withoutPlaceholders(functions), Project: table, NeedsImport: imports}, err
 }
 
 // table returns the table of a processor's code, or nil. commit replaces the processor's git

@@ -17,6 +17,9 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	if err := o.checkSupported(ctx, command); err != nil {
 		return nil, err
 	}
+	if err := o.declareSockets(ctx, command); err != nil {
+		return nil, err
+	}
 	if err := o.checkPaths(ctx, command); err != nil {
 		return nil, err
 	}

@@ -29,7 +29,8 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 	apps := adds(command, model.UsesApps)
 	hooks, blobs := sets(command, model.UsesWebhooks), sets(command, model.UsesBlobSettings)
 	auto := adds(command, model.UsesAuto)
-	if !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
+	managed := adds(command, (*messages.Processor).GetManageSockets)
+	if !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
@@ -50,6 +51,11 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 		}
 		if apps {
 			if refusal := model.KnowsApps(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		if managed {
+			if refusal := model.KnowsManifests(view, "add processor", ""); refusal != nil {
 				return refusal
 			}
 		}

@@ -25,15 +25,29 @@ export function Actors() {
   return name && id ? <Actor key={`${name} ${id}`} name={name} id={id} /> : name ? <Class key={name} name={name} /> : <Classes />;
 }
 
-const processorOf = (name: string): string => name.slice(0, name.lastIndexOf("."));
+const beforeLastDot = (name: string): string => name.slice(0, name.lastIndexOf("."));
+const isMethod = ({ socket }: ObjectJSON): boolean => socket?.kind?.endsWith("METHOD") ?? false;
 const methodName = ({ socket }: ObjectJSON): string => socket?.function?.split(".").at(-1) ?? "";
 
-/** useMethods returns the sockets of a processor's actor methods, by class name in the form PROCESSOR.CLASS. */
+/** className returns the class of a method's socket as PROCESSOR.CLASS, or for an app as the start of the socket's name. */
+function className(processor: string, { name = "", socket }: ObjectJSON): string {
+  const own = beforeLastDot(socket?.function ?? "");
+  return own.includes(".") && name.endsWith(socket?.function ?? "") ? beforeLastDot(name) : `${processor}.${own}`;
+}
+
+/** useProcessor returns the name of a class's processor. A class can be named after its sockets instead. */
+function useProcessor(name: string): string {
+  const prefix = `'${name.replaceAll("'", "''")}.'`;
+  const { data } = useOnce("Tables/Select", { statement: `select processor from socket where substr(name, 1, length(${prefix})) = ${prefix} and task like '%.%' limit 1` });
+  return (JSON.parse(data?.rows?.[0] ?? "[]") as string[])[0] ?? beforeLastDot(name);
+}
+
+/** useMethods returns the sockets of a processor's actor methods, by class name. */
 function useMethods(processor: string): Map<string, ObjectJSON[]> | undefined {
   const { data } = useLive("Objects/List", { kind: "KIND_SOCKET", filter: `processor=${processor}` }, 30_000);
   const classes = new Map<string, ObjectJSON[]>();
-  for (const method of data?.objects?.filter(({ socket }) => socket?.kind?.endsWith("METHOD")) ?? []) {
-    const name = `${processor}.${method.socket?.function?.split(".")[0]}`;
+  for (const method of data?.objects?.filter(isMethod) ?? []) {
+    const name = className(processor, method);
     classes.set(name, [...(classes.get(name) ?? []), method]);
   }
   return data && classes;
@@ -117,12 +131,13 @@ function Actor({ name, id }: { name: string; id: string }) {
   useSetTrail("/actors", { name, to: href("/actors", { class: name }) }, { name: id });
   const actor = { class: name, actorId: id };
   const live = useLive("Actors/Get", actor, 2000);
-  const methods = useMethods(processorOf(name))?.get(name) ?? [];
+  const processor = useProcessor(name);
+  const methods = [...(useMethods(processor) ?? [])].find(([known, [first]]) => known === name || beforeLastDot(first?.name ?? "") === name)?.[1] ?? [];
   const [calling, setCalling] = useState<string>();
   // The dialog keeps the state that it opened with. Its tag makes the save fail if a method has written since.
   const [editing, setEditing] = useState<ActorInfo>();
   const { act, problem } = useAction();
-  const access = { permission: "EDIT_PROCESSOR_CODE", on: processorOf(name) };
+  const access = { permission: "EDIT_PROCESSOR_CODE", on: processor };
   const remove = () =>
     confirmAction(`Delete the state of ${id}?`, "The actor's next call starts with the state that its constructor sets.", "Delete state", () => act(callApi("Actors/Delete", { ...actor, expectTag: live.data?.tag ?? "" })));
   return (

@@ -93,6 +93,11 @@ class Module:
         self.functions: dict[str, Function] = {}
         self.wait: Any = None  # runs a coroutine; None if hooks do not run
         self.module = load(self.name, hello["file"])
+        self.described = b""
+        if hello.get("describe"):  # before any hotfix, which does not change sockets
+            from .module_manifest import describe_module
+
+            self.described = describe_module(self.module)
         for o in hello.get("overrides", ()):
             # An override runs in the module's namespace, so that it sees the same names as the function that
             # it replaces.

@@ -23,6 +23,7 @@ FUNCTION = (ast.FunctionDef, ast.AsyncFunctionDef)
 MUTABLE = (ast.List, ast.Dict, ast.Set, ast.ListComp, ast.DictComp, ast.SetComp)
 MUTABLE_TYPES = ("list", "dict", "set", "bytearray", "defaultdict", "deque", "Counter", "OrderedDict")
 HOOKS = ("on_start", "around_call")
+PLAIN_BASES = ("object", "ABC", "Generic", "Protocol", "BaseModel")  # they have no methods that get sockets
 BLOB_TYPES = ("Blob", "File", "Directory")
 
 # The arguments of @webhook that are not settings of the socket, each with its field, its type and an example.
@@ -314,7 +315,19 @@ class Declarations:
         functions = {member.name: member for member in members if isinstance(member, FUNCTION)}
         self.check_state(node, members, functions.get("__init__"))
         inherited = [keyword for keyword in keywords if keyword.arg != "name"]
-        return [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)]
+        placeholder = [{"name": name + ".*", "kind": "method", "parameters": []}] if self.has_foreign_base(node) else []
+        return [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)] + placeholder
+
+    def has_foreign_base(self, node, seen=()):
+        """Reports whether a class may inherit methods from another module."""
+        for base in node.bases:
+            local = self.defined.get(dotted(base))
+            if isinstance(local, ast.ClassDef) and local not in (*seen, node):
+                if self.has_foreign_base(local, (*seen, node)):
+                    return True
+            elif dotted(base.value if isinstance(base, ast.Subscript) else base).rpartition(".")[2] not in PLAIN_BASES:
+                return True
+        return False
 
     def actor_name(self, node, keywords):
         name = node.name

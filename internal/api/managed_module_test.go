@@ -1,0 +1,19 @@
+package api_test
+
+import (
+	"net/http"
+	"testing"
+)
+
+// The network creates a managed module's sockets, so the user must be allowed to create them.
+func TestManagedModuleNeedsThePermissionForItsSockets(t *testing.T) {
+	s := access(t, []string{"ALL pyfi*"})
+	create := func(name, module string) string {
+		return `{"object": {"kind": "KIND_PROCESSOR", "name": "` + name + `", "processor": {"gitrepo": "https://example.invalid/r", "module": "` + module + `", "manage_sockets": true}}}`
+	}
+	s.answers(tokenOf("right"), "Objects/Create", create("pyfi1", "jobs"), http.StatusForbidden, "ADD_SOCKET")
+	s.answers(tokenOf("right"), "Objects/Create", create("pyfi2", "pyfi.processors.sample"), http.StatusOK, "")
+	s.answers(tokenOf("right"), "Objects/Get", `{"kind": "KIND_SOCKET", "name": "pyfi.processors.sample.emit_one"}`, http.StatusOK, "")
+	s.answers(tokenOf("right"), "Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "pyfi2", "object": {"processor": {"module": "jobs"}}, "fields": ["processor.module"]}`, http.StatusForbidden, "ADD_SOCKET")
+	s.answers(tokenOf("owner"), "Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "proc1", "object": {"processor": {"manage_sockets": true}}, "fields": ["processor.manage_sockets"]}`, http.StatusForbidden, "ADD_QUEUE")
+}
