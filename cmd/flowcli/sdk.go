@@ -45,7 +45,8 @@ module and with require.`,
 		Short: "Print TypeScript declarations for a processor's functions",
 		Long: `Print TypeScript declarations for the functions and actors of a processor, so that the
 compiler can check calls to them. The types come from the annotations of the deployed
-code. A type that JSON cannot represent is declared as "unknown".`,
+code. In a Python project with the table [tool.elasticcode], they include the fields of
+classes. A type that JSON cannot represent is declared as "unknown".`,
 		Example: "flowcli sdk types pay > pay.d.ts",
 		Args:    wordsBetween(1, 1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.printDeclarations(cmd.Context(), args[0]) },

@@ -55,6 +55,7 @@ func mergeFunction(parsed []*messages.Function, reported *messages.Function) []*
 		annotation.Describe(reported)
 		return append(parsed, reported)
 	}
+	annotation.AddCompiled(parsed[at], reported.InputSchema)
 	if setting.IsComputed(parsed[at]) && !setting.IsComputed(reported) {
 		parsed[at].Settings = reported.Settings
 	}

@@ -24,7 +24,8 @@ type schema struct {
 }
 
 // Describe completes a function whose parameters have their annotations in the Type field. It sets the
-// function's input schema, and converts each annotation with Type.
+// function's input schema, and converts each annotation with Type. If a worker has set InputSchema to
+// the types that it compiled, they replace those that the annotations' text shows.
 func Describe(f *messages.Function) {
 	input := struct {
 		Type       string             `json:"type"`
@@ -50,10 +51,12 @@ func Describe(f *messages.Function) {
 		}
 		input.Properties[p.Name] = s
 	}
+	compiled := f.InputSchema
 	f.InputSchema = ""
 	if text, err := json.Marshal(input); err == nil && len(text) <= maxSchema {
 		f.InputSchema = string(text)
 	}
+	AddCompiled(f, compiled)
 }
 
 // schemaOf converts the types of Argument.type.

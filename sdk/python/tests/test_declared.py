@@ -2,7 +2,9 @@
 
 import contextlib
 import json
+import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -11,7 +13,7 @@ from decimal import Decimal
 from pathlib import Path
 from unittest import mock
 
-from deployment import Deployment
+from deployment import BIN, Deployment
 
 PROJECT = Path(__file__).resolve().with_name("declared_project")
 sys.path.insert(0, str(PROJECT))
@@ -21,6 +23,7 @@ from typed_shop import DAY, Cart, Diary, GiftLine, Line, Order  # noqa: E402
 
 from elasticcode import Actor, File, Refused, RemoteError, Socket, decode, pipeline, testing  # noqa: E402
 from elasticcode._testing import _project  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 from elasticcode._values import _declarations  # noqa: E402
 
 
@@ -200,8 +203,46 @@ class OnANode(Refusals, Features, Deployment):
             file.write_text(before, "utf-8")
             self.node.spawn(shop, directory=self.checkout)
 
-    def test_a_number_keeps_its_spelling(self):
-        from elasticcode._transport import _client
+    def deploy(self, files, *flags):
+        """Deploys a new repository, and returns the notes of flowcli."""
+        self.commit(files)
+        environment = {**os.environ, "FLOW_API": self.node.address, "HOME": str(self.directory)}
+        return subprocess.run([BIN / "flowcli", "spawn", "-g", ".", *flags], cwd=self.repository, env=environment, text=True, capture_output=True, check=True).stderr
 
+    def test_spawn_warns_of_unsupported_and_unresolved_annotations(self):
+        code = "import collections\nfrom elasticcode import actor, task\n@task\ndef f(a: list[collections.defaultdict]) -> 'Gone': ...\n@actor\nclass A:\n  b: range\n  def m(self): ...\n"
+        for kind in ("module", "app"):
+            with self.subTest(kind):
+                notes = self.deploy({f"warned_{kind}.py": code, "pyproject.toml": f'[tool.elasticcode]\n{kind} = "warned_{kind}"\n'}, f"--{kind}", f"warned_{kind}")
+                self.assertIn("f: argument a: the annotation defaultdict is not supported, so a value for it is refused; declare a supported type", notes)
+                self.assertIn("f: result: the annotation Gone cannot be resolved", notes)
+                self.assertIn("A.b: the annotation range is not supported", notes)
+
+    def test_edition_1_ignores_annotations_and_spawn_says_so_once(self):
+        code = "from datetime import date\nfrom elasticcode import task\n@task(convert=True)\ndef e(day: date): ...\n@task\ndef f(n: list[int], day: date): return repr(day)\n@task\ndef g(day: date): ...\n"
+        for kind in ("module", "app"):
+            with self.subTest(kind):
+                notes = self.deploy({f"old_{kind}.py": code}, f"--{kind}", f"old_{kind}")
+                self.assertRegex(notes, r"argument day of (old_app\.)?f arrives as plain JSON, because edition 1 ignores its annotation")
+                self.assertEqual(notes.count("edition 1 ignores"), 1)
+                self.assertEqual(Socket(f"old_{kind}.f")([], DAY), "'2026-03-01'")
+                with self.assertRaisesRegex(Refused, "set is not JSON serializable"):
+                    Socket(f"old_{kind}.f")({1}, DAY)
+
+    def test_schemas_and_typescript_have_the_fields_of_classes(self):
+        declarations = self.flowcli("sdk", "types", "typed_shop")
+        for text in (
+            'export type Line = { price: string; size?: "s" | "m" };',
+            "export type Order = { follows?: Order | null; lines?: Array<Line> };",
+            "  total(order: Order): string;",
+            "  resumed(): Generator<number, Line>;",
+            "    add_order(order: Order): string;",
+        ):
+            self.assertIn(text, declarations)
+        task = _client.current().ask("Objects/Get", {"kind": "KIND_SOCKET", "name": "typed_shop.total"})
+        (schema,) = [json.loads(each["task"]["inputSchema"]) for each in task["related"] if "task" in each]
+        self.assertEqual(schema["properties"], {"order": {"$ref": "#/$defs/Order", "description": "What the customer has ordered."}})
+
+    def test_a_number_keeps_its_spelling(self):
         call = _client.current().ask("Tasks/Run", {"socket": "typed_shop.show", "data": '{"text": 3.10, "ratio": 1.50, "tea": 12345678901234567890.10}', "timeout": 60_000}, 60)
         self.assertEqual(json.loads(call["result"]), "0 1.5 '3.10' '' Decimal('12345678901234567890.10')")

@@ -13,6 +13,7 @@ from contextlib import ExitStack
 from . import hooks as call_hooks
 from . import hotfixes, methods
 from .bundled._settings import as_text
+from .descriptions import describe
 from .functions import Function
 from .project import has_table
 
@@ -67,6 +68,7 @@ class App:
             entry["webhook"] = webhook
         if settings:
             entry["settings"] = as_text(name, settings)
+        describe(self.declared, entry, described, self.actors.get(name.rpartition(".")[0]))
         self.declared["functions"].append(entry)
 
     def socket(self, name: str, function: str, **fields: Any) -> None:

@@ -8,6 +8,7 @@ import json
 from . import methods
 from .apps import MAX_DOC, parameters
 from .bundled._settings import as_text
+from .descriptions import describe_types
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -26,7 +27,10 @@ def describe_module(module: ModuleType) -> bytes:
             if "__actor_name__" in vars(value) and value.__module__ == module.__name__ and value.__name__ == name:
                 add_actor(manifest, value)
         elif name[0] != "_" and inspect.isfunction(value):
-            manifest["functions"].append({"name": name, "settings": reported(name, vars(value).get("__task__"))})
+            entry = {"name": name, "settings": reported(name, vars(value).get("__task__"))}
+            if value.__module__ == module.__name__:
+                describe_types(manifest, entry, value)
+            manifest["functions"].append(entry)
     return json.dumps(manifest).encode()
 
 
@@ -38,6 +42,7 @@ def add_actor(manifest: dict[str, list], cls: type) -> None:
         name = "%s.%s" % (vars(cls)["__actor_name__"], attribute)
         entry: dict[str, Any] = {"name": name, "kind": methods.kind_of(name, method), "doc": (inspect.getdoc(method) or "")[:MAX_DOC]}
         entry.update(parameters=methods.with_actor_id(name, parameters(method)), settings=reported(name, methods.settings_of(cls, method)))
+        describe_types(manifest, entry, method, cls)
         manifest["functions"].append(entry)
 
 

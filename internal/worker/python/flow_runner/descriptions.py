@@ -1,0 +1,64 @@
+"""What a manifest says about annotations: their schemas in edition 2, and the warnings about them."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import re
+
+from .bundled._values import _edition
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+# The words of the annotations whose values arrive as declared in edition 1 too.
+UNCONVERTED = set("""
+    class None NoneType Any object bool int float str list List Sequence Iterable dict Dict Mapping Optional Union bytes Blob File Directory _empty
+""".split())
+HINT = "arrives as plain JSON, because edition 1 ignores its annotation; to use edition 2, add the table [tool.elasticcode] to pyproject.toml"
+
+
+def describe(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
+    """Like describe_types, but in edition 1 it adds one hint about ignored annotations. flowcli prints that of a single module."""
+    describe_types(manifest, entry, function, actor)
+    if _edition.own() != 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(HINT) for warning in manifest["warnings"]):
+        manifest["warnings"].append("argument %s of %s %s" % (name, entry["name"], HINT))
+
+
+def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
+    """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest."""
+    if _edition.own() != 2:
+        return
+    from .bundled._values._declarations import declaration  # slow to import
+    from .bundled._values._schema import schema_of
+
+    types = declaration(function, actor is not None)
+    entry["input_schema"] = json.dumps(schema_of(types), separators=(",", ":"))
+    manifest["warnings"] += [warning for warning in unsupported(entry["name"], types, actor) if warning not in manifest["warnings"]]
+
+
+def unsupported(name: str, types: Any, actor: type | None) -> list[str]:
+    """Returns a warning for each annotation for which values would be refused."""
+    from .bundled._values._declarations import state_of
+    from .bundled._values._models import Model
+    from .bundled._values._types import Unsupported, walk
+
+    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters()]
+    places += [(name + ": result", types.result), (name + ": item", types.item)]
+    if actor is not None:
+        places += [("%s.%s" % (actor.__name__, attribute), declared) for attribute, declared in state_of(actor).attributes.items()]
+    # A pydantic model converts the types that only it knows.
+    found = [(place, part) for place, declared in places for part in walk(declared, skip=Model) if isinstance(part, Unsupported)]
+    return list(dict.fromkeys("%s: %s, so a value for it is refused; %s" % (place, part.problem, part.remedy) for place, part in found))
+
+
+def ignored_parameter(function: Callable, method: bool) -> str:
+    """Returns a parameter whose annotation edition 1 ignores, or "". It evaluates no annotation."""
+    if hasattr(function, "__wrapped__"):  # the decorator may convert or supply the arguments
+        return ""
+    for parameter in list(inspect.signature(function).parameters.values())[method:]:
+        words = {word.rpartition(".")[2] for word in re.findall(r"[\w.]+", str(parameter.annotation))}
+        if "Literal" not in words and not words <= UNCONVERTED:
+            return parameter.name
+    return ""
