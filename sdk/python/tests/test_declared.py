@@ -97,7 +97,7 @@ class Refusals:
 
     def test_a_value_for_an_unsupported_or_unresolved_annotation_is_refused(self):
         self.assertEqual([Socket(shop.unsupported)(), Socket(shop.unsupported)(None), Socket(shop.unresolved)(DAY)], [True, True, 2026])
-        message = "argument counts: the annotation defaultdict is not supported; declare a supported type, or register the class"
+        message = "argument counts: defaultdict is not a supported annotation; declare a supported type, or register the class"
         self.fails("bad_value", message, Socket(shop.unsupported), {"a": 1})
         message = "argument connection: the annotation Connection cannot be resolved (name 'Connection' is not defined); import its names at run time"
         self.fails("bad_value", message, Socket(shop.unresolved), DAY, 1)
@@ -214,9 +214,9 @@ class OnANode(Refusals, Features, Deployment):
         for kind in ("module", "app"):
             with self.subTest(kind):
                 notes = self.deploy({f"warned_{kind}.py": code, "pyproject.toml": f'[tool.elasticcode]\n{kind} = "warned_{kind}"\n'}, f"--{kind}", f"warned_{kind}")
-                self.assertIn("f: argument a: the annotation defaultdict is not supported, so a value for it is refused; declare a supported type", notes)
+                self.assertIn("f: argument a: defaultdict is not a supported annotation, so a value for it is refused; declare a supported type", notes)
                 self.assertIn("f: result: the annotation Gone cannot be resolved", notes)
-                self.assertIn("A.b: the annotation range is not supported", notes)
+                self.assertIn("A.b: range is not a supported annotation", notes)
 
     def test_edition_1_ignores_annotations_and_spawn_says_so_once(self):
         code = "from datetime import date\nfrom elasticcode import task\n@task(convert=True)\ndef e(day: date): ...\n@task\ndef f(n: list[int], day: date): return repr(day)\n@task\ndef g(day: date): ...\n"

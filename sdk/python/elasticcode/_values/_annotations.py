@@ -210,7 +210,7 @@ def _is_subclass(cls: type, name: str) -> bool:
 def _unsupported(hint: Any) -> Unsupported:
     origin = typing.get_origin(hint) or hint
     name = getattr(origin, "__name__", None) or repr(hint)
-    return Unsupported(name, f"the annotation {name} is not supported", "declare a supported type, or register the class with elasticcode.register()")
+    return Unsupported(name, f"{name} is not a supported annotation", "declare a supported type, or register the class with elasticcode.register()")
 
 
 def _choice(name: str, choices: abc.Sequence[Any], cls: type | None = None) -> Type:

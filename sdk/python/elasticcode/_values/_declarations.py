@@ -235,8 +235,10 @@ class State:
                 _check(self.attributes[name], value, f"{self.name}.{name}")
             elif type(value) not in SCALARS and (found := _changing(value, durable)):
                 where, kind = found
-                annotation = type(value).__name__ + ("[…]" if where else "")
-                raise Rejected(f'{self.name}.{name}{where} holds {kind}, but is not declared; add "{name}: {annotation}" to the class body')
+                remedy = f'add "{name}: {type(value).__name__}{"[…]" if where else ""}" to the class body'
+                if isinstance(Scope({}).compile(type(value)), Unsupported):
+                    remedy = f"use a supported type, or register the class with elasticcode.register() and {remedy}"
+                raise Rejected(f"{self.name}.{name}{where} holds {kind}, but is not declared; {remedy}")
 
 
 @functools.lru_cache(maxsize=1024)
