@@ -79,6 +79,8 @@ func rules() map[string][]string {
 		"internal/project": {"messages"},
 		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
 		"internal/yamlpaste": {"messages"},
+		// pydef reads the annotations of a Python function, for the API and flowcli.
+		"internal/pydef": {"messages"},
 	}
 	for _, p := range pure {
 		r[p] = vocabulary
@@ -102,7 +104,7 @@ func rules() map[string][]string {
 		r[user] = append(r[user], "internal/storedrepo", "internal/project")
 	}
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/yamlpaste")
+		r[user] = append(r[user], "internal/yamlpaste", "internal/pydef")
 	}
 	return r
 }

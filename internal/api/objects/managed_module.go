@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/pydef"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/setting"
 )
@@ -15,6 +16,12 @@ import (
 // needsImport reports whether only a worker can complete the parser's list of a module's functions.
 func needsImport(functions []*messages.Function) bool {
 	return slices.ContainsFunc(functions, func(f *messages.Function) bool { return f.IsPlaceholder() || setting.IsComputed(f) })
+}
+
+// declaresClasses reports whether only a worker can describe a function's types, and warn of unsupported ones.
+func declaresClasses(f *messages.Function) bool {
+	parameters, result := pydef.Converted(f)
+	return len(parameters) > 0 || result
 }
 
 func withoutPlaceholders(functions []*messages.Function) []*messages.Function {

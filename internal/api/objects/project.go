@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -28,7 +29,7 @@ func (o *Service) inspectProject(ctx context.Context, p *messages.Processor) (*m
 		return nil, err
 	}
 	table, err := o.table(ctx, p, commit)
-	imports := o.cluster.Level() >= messages.LevelManifests && needsImport(functions)
+	imports := o.cluster.Level() >= messages.LevelManifests && (needsImport(functions) || table.GetEdition() == 2 && slices.ContainsFunc(functions, declaresClasses))
 	return &messages.InspectResponse{Commit: commit, Functions: withoutPlaceholders(functions), Project: table, NeedsImport: imports}, err
 }
 
