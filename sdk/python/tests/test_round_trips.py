@@ -35,6 +35,7 @@ class Box_{n}:
 class RoundTrips:
     samples = HERE / "declared_values.py"
     seeds = 0
+    preamble = ""
 
     def generate(self, directory):
         """Writes a project, and returns its module."""
@@ -42,7 +43,7 @@ class RoundTrips:
         with mock.patch.object(sys, "path", [str(directory), str(self.samples.parent), *sys.path]):
             self.cases = importlib.import_module(self.samples.stem).cases(self.seeds)
             functions = [FUNCTIONS.format(n=n, hint=hint) for n, (hint, _) in enumerate(self.cases)]
-            (directory / f"{name}.py").write_text(HEAD.format(samples=self.samples.stem, seeds=self.seeds) + "".join(functions), "utf-8")
+            (directory / f"{name}.py").write_text(self.preamble + HEAD.format(samples=self.samples.stem, seeds=self.seeds) + "".join(functions), "utf-8")
             (directory / "pyproject.toml").write_text(f'[tool.elasticcode]\nmodule = "{name}"\n')
             for file in {self.samples, RoundTrips.samples}:
                 (directory / file.name).write_bytes(file.read_bytes())

@@ -252,7 +252,7 @@ class OnNode(Shared, Deployment):
         self.assertEqual(list(listings), ["training.py", "serving.py", "app.py"])
         for name, code in listings.items():
             self.assertIn(code, (example / name).read_text())
-        self.commit({file.name: PACKAGES + file.read_text() for file in example.glob("*.py")})
+        self.commit({"pyproject.toml": (example / "pyproject.toml").read_text(), **{file.name: PACKAGES + file.read_text() for file in example.glob("*.py")}})
         env = {**os.environ, "FLOW_API": self.node.address, "PYTHONPATH": str(ROOT / "sdk/python")}
         for command, script, output in re.findall(r"^flowcli (.*)|^\$ python3 (.*)\n([^$`]*)", guide, re.M):
             if command:

@@ -34,6 +34,7 @@ class Locally(test_round_trips.Locally):
 
 class OnANode(test_round_trips.OnANode):
     samples, seeds = SAMPLES, 5
+    preamble = f"import site; site.addsitedir({str(Path(np.__file__).parents[1])!r})"  # the workers use the same packages
 
 
 class Login(pydantic.BaseModel):
