@@ -67,9 +67,9 @@ so the settings of @task can be expressions instead of literals.
 With --celery, the processor serves the tasks of a Celery application. Each socket is named
 QUEUE.TASK, after the Celery queue and the Celery task.
 
---dry-run imports a Python app from the working files of a local repository, and prints the
+--dry-run imports Python code from the working files of a local repository, and prints the
 sockets and warnings that a deployment would have. It uses your python3, or --python, so the
-app's packages must be installed there. It does not contact the network.
+project's packages must be installed there. It does not contact the network.
 
 -g builtin:NAME deploys a connection, which is a processor whose functions are built into
 Flow. NAME is http, sql, mail, files or s3. Configure the connection with --secret and
@@ -109,7 +109,7 @@ flowcli spawn -n proc1`,
 	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls")
 	force := flags.Bool("force", false, "deploy even if that removes an actor class and deletes its stored state. With --prune, also cancel the pending calls of the pruned sockets")
 	envFile := flags.String("env-file", "", "local .env file whose variables are stored as secrets and passed to workers")
-	dryRun := flags.Bool("dry-run", false, "import a Python app on this machine, and print its sockets and warnings without deploying it")
+	dryRun := flags.Bool("dry-run", false, "import Python code on this machine, and print its sockets and warnings without deploying it")
 	flags.String("queues", "", "with --celery, the comma-separated Celery queues whose tasks the processor runs (default the queues that 'celery worker' would use)")
 	argv.Short(flags, "queues", "Q")
 	for _, f := range appFlags {

@@ -69,9 +69,6 @@ class Cart(Basket):
         self.count += n
         return self.count
 
-    def total(self) -> int:
-        return self.count
-
     @readonly
     def hook(self) -> str:
         return _seen[-1]
@@ -200,6 +197,8 @@ class EveryFeature(Project):
         db = sqlite3.connect(self.repository / "db.sqlite3")
         self.addCleanup(db.close)
         db.execute("create table note (text)")
+        names = ["Cart.add", "Cart.hook", "Cart.total", "checkout", "hooks", "insert", "letters", "read", "variable", "version"]
+        self.assertEqual(self.flowcli("spawn", "--dry-run", "--python", sys.executable).split(), [f"{self.module}.{name}" for name in names])
 
         with self.dev("--env-file", ".env", *flags) as until:
             in_dev = until("Watching")
