@@ -1,6 +1,7 @@
 package source
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -47,6 +48,13 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 			if put.Kind == messages.FunctionKind_FUNCTION_METHOD { // the worker marks it like the old method
 				put.Kind, put.Settings = functions[at].Kind, functions[at].Settings
 			}
+			inherits := m.table != nil && m.language == messages.Python && !strings.Contains("\n"+o.GetCode(), "\n@") // as in an app
+			if inherits {
+				put.Settings = functions[at].Settings
+			}
+			if put.Kind == messages.FunctionKind_FUNCTION_PLAIN && functions[at].Kind.Durable() && (inherits || markedDurable.MatchString(o.GetCode())) {
+				put.Kind, put.Settings = functions[at].Kind, functions[at].Settings
+			}
 			if put.Webhook == nil && functions[at].Webhook != nil { // an override does not take a webhook offline
 				put.Webhook, put.Parameters, put.InputSchema = functions[at].Webhook, functions[at].Parameters, functions[at].InputSchema
 			}
@@ -55,6 +63,9 @@ func override(m module, functions []*messages.Function, overrides []*messages.Ov
 	}
 	return functions, nil
 }
+
+// markedDurable matches Python's decorator. The parser misses it if only the module imports it.
+var markedDurable = regexp.MustCompile(`(?m)^@(\w+\.)?durable\b`)
 
 // inActor returns a Python module in which the source code of a method belongs to an actor.
 func inActor(class, method string) string {

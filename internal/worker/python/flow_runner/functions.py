@@ -106,6 +106,12 @@ class Module:
             if "." in o["function"]:
                 actor, _, method = o["function"].partition(".")
                 hotfixes.replace_method(self.actor(actor), method, o["function"], o["code"])
+            elif "root" in hello and hasattr(self.module, o["function"]) and "\n@" not in "\n" + o["code"]:
+                # With the project's table, code without a decorator keeps the old function's.
+                old = getattr(self.module, o["function"])
+                exec(hotfixes.compiled(o["function"], o["code"]), vars(self.module))
+                if inspect.isfunction(old):
+                    setattr(self.module, o["function"], hotfixes.marked_like(old, getattr(self.module, o["function"])))
             else:
                 was_webhook = hasattr(getattr(self.module, o["function"], None), "__webhook__")
                 exec(hotfixes.compiled(o["function"], o["code"]), vars(self.module))
