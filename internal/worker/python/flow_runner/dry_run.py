@@ -11,7 +11,7 @@ from importlib.util import find_spec
 
 from . import parser
 from .apps import App
-from .functions import Module
+from .modules import Module
 from .module_manifest import describe_module
 from .project import has_table
 

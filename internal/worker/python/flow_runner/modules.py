@@ -1,0 +1,108 @@
+"""The module whose functions this process runs."""
+
+from __future__ import annotations
+
+import importlib
+import importlib.util
+import inspect
+import sys
+
+from .functions import Function
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from contextlib import ExitStack
+    from types import ModuleType
+    from typing import Any, Callable
+
+
+class Module:
+    """The imported module that the node's first frame specifies."""
+
+    def __init__(self, hello: dict):
+        self.name: str = hello["module"]
+        self.functions: dict[str, Function] = {}
+        self.wait: Any = None  # runs a coroutine; None if hooks do not run
+        self.module = load(self.name, hello["file"])
+        self.described = b""
+        if hello.get("describe"):  # before any hotfix, which does not change sockets
+            from .module_manifest import describe_module
+
+            self.described = describe_module(self.module)
+        for o in hello.get("overrides", ()):
+            # An override runs in the module's namespace, so that it sees the same names as the function that
+            # it replaces.
+            from . import hotfixes
+
+            if "." in o["function"]:
+                actor, _, method = o["function"].partition(".")
+                hotfixes.replace_method(self.actor(actor), method, o["function"], o["code"])
+            elif "root" in hello and hasattr(self.module, o["function"]) and "\n@" not in "\n" + o["code"]:
+                # With the project's table, code without a decorator keeps the old function's.
+                old = getattr(self.module, o["function"])
+                exec(hotfixes.compiled(o["function"], o["code"]), vars(self.module))
+                if inspect.isfunction(old):
+                    setattr(self.module, o["function"], hotfixes.marked_like(old, getattr(self.module, o["function"])))
+            else:
+                was_webhook = hasattr(getattr(self.module, o["function"], None), "__webhook__")
+                exec(hotfixes.compiled(o["function"], o["code"]), vars(self.module))
+                if was_webhook and not hasattr(function := getattr(self.module, o["function"]), "__webhook__"):
+                    setattr(self.module, o["function"], sys.modules["elasticcode"].webhook(function))  # it still receives a Request
+
+    def start(self, wait: Callable[[Any], Any]) -> ExitStack:
+        """Runs the on_start hooks, and enables the others. Closing the returned stack runs their cleanup."""
+        from contextlib import ExitStack
+
+        from . import hooks
+
+        self.wait, exits = wait, ExitStack()
+        hooks.start(exits, wait)
+        return exits
+
+    def hooked(self, function: Function) -> Function:
+        """Puts a function inside the around_call hooks. Durable code stays outside, because it is replayed."""
+        if self.wait is not None and getattr(function.function, "__durable__", None) is not True:
+            from . import hooks
+
+            function.function = hooks.wrap(function.function, [], self.wait)
+        return function
+
+    def actor(self, name: str) -> type:
+        from .bundled._durable._transaction import find_actor
+
+        found = find_actor(self.module, name)
+        if found is None:
+            raise AttributeError("module %s has no actor %s" % (self.name, name))
+        return found
+
+    def find(self, name: str, in_context: bool = False) -> Function:
+        try:
+            return self.functions[name]
+        except KeyError:
+            pass
+        if in_context and "." in name:
+            actor, _, method = name.partition(".")
+            cls = self.actor(actor)
+            found = self.functions[name] = self.hooked(Function(name, getattr(cls, method), cls))
+            return found
+        function = getattr(self.module, name, None)
+        if not in_context and getattr(function, "__durable__", None) is True:
+            raise AttributeError("%s was not deployed as a durable function; import the @durable decorator directly from elasticcode, and deploy again" % name)
+        if not callable(function):
+            there = sorted(n for n, f in vars(self.module).items() if callable(f) and not n.startswith("_"))
+            raise AttributeError("module %s has no function %s; available: %s" % (self.name, name, ", ".join(there)))
+        found = self.functions[name] = self.hooked(Function(name, function))
+        return found
+
+
+def load(name: str, path: str) -> ModuleType:
+    """Imports a module by name, or from a file if one is given."""
+    if not path:
+        return importlib.import_module(name)
+    spec = importlib.util.spec_from_file_location(name, path)
+    if spec is None or spec.loader is None:
+        raise ImportError("%s is not a Python file" % path)
+    module = importlib.util.module_from_spec(spec)
+    sys.modules[name] = module
+    spec.loader.exec_module(module)
+    return module
