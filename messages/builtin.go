@@ -65,6 +65,3 @@ const MaxVariables = 16 << 20
 
 // FailureExpression is the failure type of an expression that cannot be evaluated.
 const FailureExpression = "expression"
-
-// ResultStoreClass is the actor class that elasticcode.celery declares for its results.
-const ResultStoreClass = "CeleryResults"

@@ -325,12 +325,6 @@ func appendChanges(b []byte, m *Changes) []byte {
 	for _, e := range m.Waits {
 		b = appendIn(b, 130, e, appendJournalRef)
 	}
-	if len(m.ResultKey) > 0 {
-		b = wire.Element(b, 260, m.ResultKey)
-	}
-	if len(m.ResultState) > 0 {
-		b = wire.Element(b, 261, m.ResultState)
-	}
 	return append(b, m.unknownFields...)
 }
 
@@ -369,7 +363,7 @@ func validChanges(m *Changes) bool {
 		}
 	}
 	return (m.ContinueAsNew == nil || validArguments(m.ContinueAsNew)) &&
-		wire.Valid(m.GetRuntime(), m.GetLine(), m.GetResultKey())
+		wire.Valid(m.GetRuntime(), m.GetLine())
 }
 
 func appendRequest(b []byte, m *Request) []byte {

@@ -7411,10 +7411,6 @@ type Changes struct {
 	Version       uint32        `protobuf:"varint,18,opt,name=version,proto3" json:"version,omitempty"`                                   // the replay rules that the runner applied; see ReplayVersion
 	Line          string        `protobuf:"bytes,19,opt,name=line,proto3" json:"line,omitempty"`                                          // where the function waits, as FILE:LINE
 	Waits         []*JournalRef `protobuf:"bytes,130,rep,name=waits,proto3" json:"waits,omitempty"`                                       // the open requests that the function awaits, up to MaxWaits
-	// The result of a Celery task, for the result store of the call's own processor. It counts only
-	// with the outcome OK, and from LevelTaskResults on.
-	ResultKey     string `protobuf:"bytes,260,opt,name=result_key,json=resultKey,proto3" json:"result_key,omitempty"`       // the ID of an actor of the store
-	ResultState   []byte `protobuf:"bytes,261,opt,name=result_state,json=resultState,proto3" json:"result_state,omitempty"` // that actor's new state, a JSON object
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7550,20 +7546,6 @@ func (x *Changes) GetLine() string {
 func (x *Changes) GetWaits() []*JournalRef {
 	if x != nil {
 		return x.Waits
-	}
-	return nil
-}
-
-func (x *Changes) GetResultKey() string {
-	if x != nil {
-		return x.ResultKey
-	}
-	return ""
-}
-
-func (x *Changes) GetResultState() []byte {
-	if x != nil {
-		return x.ResultState
 	}
 	return nil
 }
@@ -13514,7 +13496,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\v_expect_tag\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xe5\x04\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xa1\x04\n" +
 	"\aChanges\x12,\n" +
 	"\brequests\x18\x01 \x03(\v2\x10.flow.v1.RequestR\brequests\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x12!\n" +
@@ -13531,10 +13513,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aruntime\x18\x11 \x01(\tR\aruntime\x12\x18\n" +
 	"\aversion\x18\x12 \x01(\rR\aversion\x12\x12\n" +
 	"\x04line\x18\x13 \x01(\tR\x04line\x12*\n" +
-	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\x12\x1e\n" +
-	"\n" +
-	"result_key\x18\x84\x02 \x01(\tR\tresultKey\x12\"\n" +
-	"\fresult_state\x18\x85\x02 \x01(\fR\vresultState\"$\n" +
+	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\"$\n" +
 	"\n" +
 	"JournalRef\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\"f\n" +

@@ -34,7 +34,6 @@ type Environment struct {
 
 	FixedHashes bool // Python must hash strings identically in every worker, for durable functions
 	LogMarks    bool // workers mark log records in their output; see SplitLog
-	TaskResults bool // workers may commit the result of a Celery task with its call
 
 	Restricted bool // of built-in functions: a user who is not an admin configured them
 

@@ -326,9 +326,6 @@ const LevelCountedPins = 10
 // each partition has its own evaluator.
 const LevelColocation = 10
 
-// LevelTaskResults is the first level at which a Celery task's result is committed with its call.
-const LevelTaskResults = 10
-
 // LevelPointReads is the first level at which a workflow's state records that it has no deferred work.
 const LevelPointReads = 10
 
