@@ -11,8 +11,8 @@ from importlib.util import find_spec
 
 from . import parser
 from .apps import App
-from .modules import Module
 from .module_manifest import describe_module
+from .modules import Module
 from .project import has_table
 
 
