@@ -74,7 +74,7 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.each, "for", 5*time.Second, "duration of each load")
 	f.StringVar(&rates, "rates", "500,2000", "`calls` per second for the open loops")
 	f.IntVar(&o.inFlight, "inflight", 0, "measure only with this number of `calls` in flight")
-	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'another module', expressions, replay, celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, finished, neighbours, burst, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'Python client', 'Python options', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
+	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'another module', expressions, replay, celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, finished, neighbours, burst, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'Python client', 'Python options', 'Python spellings', 'Python memory', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
 	f.IntVar(&o.buffered, "buffered", 1_000_000, "number of queued calls when measuring memory and restart time")
 	f.IntVar(&o.actors, "actors", 0, "number of idle actors for 'at rest' to compare with the -buffered calls, e.g. 10000000")
 	f.IntVar(&o.sleepers, "suspended", 0, "number of suspended durable calls for 'at rest' to compare with the -buffered calls, e.g. 1000000")
@@ -96,7 +96,7 @@ func parse(args []string) (options, error) {
 	f.StringVar(&baseFlags, "base-flags", "", "-flags of the baseline")
 	f.BoolVar(&o.base.python, "base-python", false, "run the Python function in the baseline, to compare another language with it")
 	f.StringVar(&o.base.sdk, "base-sdk", "", "`directory` of another Python package, such as a release's sdk/python, for 'Python client' and 'Celery costs' to compare with")
-	f.IntVar(&o.submitted, "submitted", 20_000, "number of calls of each spelling in 'Python options', and of each edition in 'Python editions'")
+	f.IntVar(&o.submitted, "submitted", 20_000, "number of calls of each spelling in 'Python options' and 'Python spellings', and of each edition in 'Python editions'")
 	f.StringVar(&o.sdk, "sdk", ownSDK, "`directory` of the Python package for 'Python options' and Celery; set it with -bin to measure a release")
 	f.BoolVar(&quick, "quick", false, fmt.Sprintf("quick run: %s per load, %d calls buffered", quickEach, quickBuffered))
 	f.StringVar(&o.blobs.ray, "ray", "", "`python` interpreter with Ray and numpy, for 'blob array' to compare with")
@@ -217,7 +217,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonEditions, neighbours, watchedMap, burst, durableLoads, otherModule, expressionLoads, replay, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, neighbours, watchedMap, burst, durableLoads, otherModule, expressionLoads, replay, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

@@ -11,11 +11,19 @@ import (
 )
 
 const (
-	pythonOptionsName = "Python options"
-	socketAdd         = "bench.add"
+	pythonOptionsName   = "Python options"
+	pythonSpellingsName = "Python spellings"
+	pythonMemoryName    = "Python memory"
+	socketAdd           = "bench.add"
 
 	// optionRounds is how often each spelling runs. The round with the median rate is reported.
 	optionRounds = 3
+
+	// batchedSpellings is the number of spellings, from the first, whose calls share batches.
+	batchedSpellings = 3
+
+	// memoryFactor multiplies -submitted, so that the calls outweigh the interpreter's own memory.
+	memoryFactor = 50
 )
 
 // spellings are the ways of sending a call. The first is the baseline of the others.
@@ -58,7 +66,7 @@ func pythonOptions(ctx context.Context, o options, dir string, r *Report) error 
 		return err
 	}
 	defer w.Close()
-	if err := w.createSocket(ctx, socketAdd, "add_two", &messages.Processor{Gitrepo: "file://" + repositoryIn(w.dir), Module: module, Concurrency: slots}); err != nil {
+	if err := w.deployAdd(ctx); err != nil {
 		return err
 	}
 	runs := make([][]spellingRun, len(spellings))
@@ -84,6 +92,49 @@ func pythonOptions(ctx context.Context, o options, dir string, r *Report) error 
 		}
 	}
 	return nil
+}
+
+// pythonSpellings compares each spelling with the same spelling in another build.
+func pythonSpellings(ctx context.Context, o options, dir string, r *Report) error {
+	if !o.wants(pythonSpellingsName) {
+		return nil
+	}
+	var loads []buildLoad
+	for _, s := range spellings {
+		loads = append(loads, buildLoad{what: pythonSpellingsName + ", " + s.name, run: func(ctx context.Context, b build) (Figure, error) {
+			run, err := runSpelling(ctx, b.network, b.sdk, s.submit, o.submitted)
+			return run.Figure, err
+		}})
+	}
+	deploy := func(w *network) error { return w.deployAdd(ctx) }
+	return compareBuilds(ctx, o, filepath.Join(dir, "python-spellings"), 1, deploy, loads, r)
+}
+
+// pythonMemory compares the client's peak memory for many calls in the spellings that share batches.
+func pythonMemory(ctx context.Context, o options, dir string, r *Report) error {
+	if !o.wants(pythonMemoryName) {
+		return nil
+	}
+	w, err := startNetwork(ctx, o, filepath.Join(dir, "python-memory"), 1)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	if err := w.deployAdd(ctx); err != nil {
+		return err
+	}
+	for _, s := range spellings[:batchedSpellings] {
+		run, err := runSpelling(ctx, w, o.sdk, s.submit, memoryFactor*o.submitted)
+		if err != nil {
+			return fmt.Errorf("measure %s: %w", s.name, err)
+		}
+		r.addResource(1, fmt.Sprintf("%s, %d with %s", pythonMemoryName, run.Done, s.name), run.peakKiB/1024, "MiB")
+	}
+	return nil
+}
+
+func (w *network) deployAdd(ctx context.Context) error {
+	return w.createSocket(ctx, socketAdd, "add_two", &messages.Processor{Gitrepo: "file://" + repositoryIn(w.dir), Module: module, Concurrency: slots})
 }
 
 func runSpelling(ctx context.Context, w *network, sdk, socket, submit string, count int) (run spellingRun, err error) {
