@@ -102,7 +102,7 @@ func pythonSpellings(ctx context.Context, o options, dir string, r *Report) erro
 	var loads []buildLoad
 	for _, s := range spellings {
 		loads = append(loads, buildLoad{what: pythonSpellingsName + ", " + s.name, run: func(ctx context.Context, b build) (Figure, error) {
-			run, err := runSpelling(ctx, b.network, b.sdk, s.submit, o.submitted)
+			run, err := runSpelling(ctx, b.network, b.sdk, socketAdd, s.submit, o.submitted)
 			return run.Figure, err
 		}})
 	}
@@ -124,7 +124,7 @@ func pythonMemory(ctx context.Context, o options, dir string, r *Report) error {
 		return err
 	}
 	for _, s := range spellings[:batchedSpellings] {
-		run, err := runSpelling(ctx, w, o.sdk, s.submit, memoryFactor*o.submitted)
+		run, err := runSpelling(ctx, w, o.sdk, socketAdd, s.submit, memoryFactor*o.submitted)
 		if err != nil {
 			return fmt.Errorf("measure %s: %w", s.name, err)
 		}
