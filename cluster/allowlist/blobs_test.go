@@ -23,13 +23,17 @@ func TestStoredHandlesAreValidated(t *testing.T) {
 		for value, valid := range values {
 			c := &messages.Complete{Outcome: messages.Outcome_OK, Changes: new(messages.Changes)}
 			set(c, []byte(value))
-			if sanitizeOutcome(c); (c.Outcome == messages.Outcome_OK) != (valid && name != "state") {
+			if sanitizeOutcome(c); (c.Outcome == messages.Outcome_OK) != valid {
 				t.Errorf("%s %q: got %v", name, value, c.Outcome)
 			}
 		}
 	}
-	if checkItems(&messages.AppendItems{Items: [][]byte{[]byte(handle)}}) == nil || checkItems(&messages.AppendItems{Checkpoint: []byte(handle)}) == nil {
-		t.Error("a stored handle was accepted in an item or a checkpoint")
+	for value, valid := range values {
+		for _, m := range []*messages.AppendItems{{Items: [][]byte{[]byte(value)}}, {Checkpoint: []byte(value)}} {
+			if err := checkItems(m); (err == nil) != valid {
+				t.Errorf("item or checkpoint %q: got %v", value, err)
+			}
+		}
 	}
 	c := &messages.Complete{Progress: &messages.Progress{Data: handle}, Failure: &messages.Failure{Args: handle}}
 	if sanitizeOutcome(c); c.Progress.Data+c.Failure.Args != "" {
