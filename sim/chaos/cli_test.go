@@ -136,7 +136,8 @@ func TestBadInputChangesNothing(t *testing.T) {
 				t.Errorf("%s: it does not say %q:\n%s", bad.line, word, out.Stderr)
 			}
 		}
-		if took := time.Since(began); took > 30*time.Second { // it waits for something: what is only slow is no matter of tests
+		// On a busy machine, 64 MiB take that long to pass through a pipe.
+		if took := time.Since(began); stdin == "" && took > 30*time.Second { // it waits for something: what is only slow is no matter of tests
 			t.Errorf("%s: it took %v", bad.line, took)
 		}
 	}
