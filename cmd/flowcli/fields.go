@@ -17,7 +17,7 @@ import (
 
 // field is one thing about an object that people set.
 type field struct {
-	path     string   // where it stands in an object: processor.gitrepo, requested_status
+	path     string   // its path in an object, such as processor.gitrepo
 	long     string   // its flag
 	short    string   // the flag's short form, or none
 	aliases  []string // other long flags, which help does not list
