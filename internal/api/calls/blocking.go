@@ -8,7 +8,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// noteBlocking tells a call's partition that the function that sent the call now waits for it, so
+// noteBlocking reports to a call's partition that the call's parent is now waiting for it, so
 // that the partition can detect a deadlock. It ignores failures, because the function repeats its
 // request while it waits.
 func (s *Service) noteBlocking(ctx context.Context, id messages.CallID, parent []byte) {

@@ -31,7 +31,7 @@ func EndDeadlocks(ctx *apply.Context, id messages.CallID) {
 	})
 }
 
-// BlockParent makes a call blocking after it was sent. A call that still waits inside its batch has
+// BlockParent marks a call as blocking after it was sent. A call that still waits inside its batch has
 // no record, and waits for no key. It stays unchanged, and its parent asks again later.
 func BlockParent(ctx *apply.Context, c *messages.BlockParent) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(c.Call)

@@ -29,7 +29,7 @@ def import_root(target: str) -> str:
 def module_manifest(hello: dict) -> bytes:
     """Returns the manifest of a single module. As on a node, the parser finds the functions, and the import completes them."""
     if not hello["file"] and find_spec(hello["module"]) is None:
-        raise ImportError("there is no Python module %s, and --dry-run works only with Python" % hello["module"])
+        raise ImportError("cannot find the Python module %s; --dry-run works only with Python" % hello["module"])
     module = Module(hello).module
     with open(module.__file__ or "", "rb") as source:
         parsed = [f for f in parser.functions(source.read()) if "settings" in f]  # the others stand for inherited methods
